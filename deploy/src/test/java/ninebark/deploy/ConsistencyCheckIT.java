@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -19,20 +18,14 @@ class ConsistencyCheckIT {
 
   @Test
   void a_check_of_an_idle_store_finds_every_referenced_byte_and_no_other() throws Exception {
-    // A minute after the start, a snapshot of the index adds references. Slower checks are
-    // repeated.
-    int attempt = 1;
-    while (!isCheckedWithin(Duration.ofMinutes(1), folder.resolve("data-" + attempt))) {
-      assertThat(attempt++).as("checks that took a minute").isLessThan(5);
-    }
-  }
-
-  /** Checks a new store. Returns false if that took longer, so that the result has no meaning. */
-  private boolean isCheckedWithin(Duration limit, Path data) throws Exception {
-    var began = Instant.now();
-    var config = "scrub: {start-delay: 0 s}\ngarbage-collection: {grace: 0 s}\n";
-    try (var store = TestStore.start(data, config);
+    var config =
+        "scrub: {start-delay: 0 s}\ngarbage-collection: {grace: 0 s}\nsnapshots: {interval: 1 d}\n";
+    try (var store = TestStore.start(folder.resolve("data"), config);
         var s3 = store.client()) {
+      // A new store writes a snapshot of its index by itself, which has shards too.
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
+      var before = count(store.pages());
+
       s3.createBucket(r -> r.bucket("kept"));
       for (int i = 0; i < 12; i++) {
         var key = "object-" + i;
@@ -50,16 +43,14 @@ class ConsistencyCheckIT {
       Await.await(TIMEOUT, () -> store.pages().metric("ninebark_gc_garbage_stripes_total") >= 5);
 
       var counts = count(store.pages());
-      if (Duration.between(began, Instant.now()).compareTo(limit) > 0) {
-        return false;
-      }
       long named = 5L << 20;
       for (int i = 5; i < 12; i++) {
         named += (i % 4 + 1) * 300_000 + i;
       }
-      assertThat(counts.get("referenced_bytes").asLong()).isEqualTo(named);
+      assertThat(growth("referenced_bytes", before, counts)).isEqualTo(named);
       assertThat(counts.get("stored_bytes").asLong())
-          .isEqualTo(counts.get("expected_bytes").asLong())
+          .isEqualTo(counts.get("expected_bytes").asLong());
+      assertThat(growth("stored_bytes", before, counts))
           .isBetween(named * 8 / 6, named * 8 / 6 * 101 / 100 + (64 << 10));
       for (var none :
           new String[] {
@@ -73,14 +64,18 @@ class ConsistencyCheckIT {
         assertThat(counts.get(none).asLong()).as(none).isZero();
       }
       assertThat(Main.run("scrub", "status", "--admin", store.admin())).isZero();
-      return true;
     }
+  }
+
+  private static long growth(String count, JsonNode before, JsonNode after) {
+    return after.get(count).asLong() - before.get(count).asLong();
   }
 
   /** Returns a consistency check that began after this call. */
   private static JsonNode count(AdminPages store) throws Exception {
     Await.await(TIMEOUT, () -> status(store).has("finished"));
-    int before = status(store).get("finished").get("pass").asInt();
+    var now = status(store);
+    int before = now.get(now.hasNonNull("running") ? "running" : "finished").get("pass").asInt();
     assertThat(Main.run("scrub", "start", "--admin", store.admin().getAuthority())).isZero();
     Await.await(TIMEOUT, () -> status(store).get("finished").get("pass").asInt() > before);
     return status(store).get("finished").get("counts");
