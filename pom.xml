@@ -74,8 +74,8 @@
 
     <!-- Error Prone takes most of the compiler's time: the launcher leaves it out where somebody only wants to run the store. -->
     <ninebark.checks>-Xplugin:ErrorProne -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/.*generated-.*</ninebark.checks>
-    <!-- In tests it only looks for mistakes, because its advice would take a minute more. -->
-    <ninebark.test.checks>-Xplugin:ErrorProne -XepDisableAllWarnings</ninebark.test.checks>
+    <!-- In tests it only looks for the mistakes that keep a check from failing. All its rules would take two minutes more. -->
+    <ninebark.test.checks>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:ArrayEquals -Xep:CheckReturnValue -Xep:CollectionIncompatibleType -Xep:ComparisonOutOfRange -Xep:DeadException -Xep:DeadThread -Xep:EqualsIncompatibleType:ERROR -Xep:FormatString -Xep:IdentityBinaryExpression -Xep:LoopConditionChecker -Xep:ReturnValueIgnored -Xep:SelfAssignment -Xep:SelfEquals -Xep:TryFailThrowable</ninebark.test.checks>
     <!-- What every Ninebark JVM is started with; the launcher says the same. -->
     <ninebark.jvm>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</ninebark.jvm>
     <!-- How many test classes of a module run side by side; many of them wait for elections and deadlines. -->
@@ -86,7 +86,7 @@
     <ninebark.test.compiler>-XX:TieredStopAtLevel=1</ninebark.test.compiler>
     <!-- Tests that take minutes each; -Dninebark.left-out=none runs them too. -->
     <ninebark.left-out>soak</ninebark.left-out>
-    <ninebark.test.heap>-Xmx1g -XX:+UseSerialGC</ninebark.test.heap>
+    <ninebark.test.heap>-Xms768m -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC</ninebark.test.heap>
     <!-- Folder of each module for what the build makes; ./ninebark test builds twice at once. -->
     <ninebark.target>target</ninebark.target>
   </properties>

@@ -75,8 +75,9 @@ final class StoreProcess implements AutoCloseable {
         new Options(
             List.of(), List.of("-Xms64m", "-Xmx256m", "-XX:MaxDirectMemorySize=256m"), List.of());
 
-    /** Without C2, which would use most of the CPU time of a short-lived store. */
-    static final Options PLAIN = LAUNCHED.withMoreJvm("-XX:TieredStopAtLevel=1");
+    /** Without C2 and G1, which would use most of the CPU time of a short-lived store. */
+    static final Options PLAIN =
+        LAUNCHED.withMoreJvm("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
 
     Options with(String... more) {
       var all = new ArrayList<>(arguments);
