@@ -7,11 +7,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 
 class RestoreCommandTest {
   @TempDir Path data;
@@ -31,14 +33,43 @@ class RestoreCommandTest {
   }
 
   @Test
+  void a_restore_continues_until_the_last_of_many_keys() throws Exception {
+    // More keys than one request reads.
+    int count = 2_600;
+    try (var store = TestStore.start(data, "");
+        var s3 = store.client()) {
+      createVersioned(s3);
+      var keys = IntStream.range(0, count).mapToObj(number -> "ü +%" + number).toList();
+      put(s3, "ü +%999", "good");
+      Thread.sleep(5);
+      var moment = Instant.now().toString();
+      Thread.sleep(5);
+      for (int first = 0; first < count; first += 650) {
+        var some =
+            keys.subList(first, first + 650).stream()
+                .map(key -> ObjectIdentifier.builder().key(key).build())
+                .toList();
+        s3.deleteObjects(r -> r.bucket("photos").delete(d -> d.objects(some).quiet(true)));
+      }
+
+      assertThat(restore(0, "--at", moment, "--yes")).contains("1 object (4 B) restored.");
+      assertThat(text(s3, "ü +%999")).isEqualTo("good");
+    }
+  }
+
+  private static void createVersioned(S3Client s3) {
+    s3.createBucket(r -> r.bucket("photos"));
+    s3.putBucketVersioning(
+        r ->
+            r.bucket("photos")
+                .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+  }
+
+  @Test
   void a_bucket_gets_its_former_objects_back() throws Exception {
     try (var store = TestStore.start(data, "");
         var s3 = store.client()) {
-      s3.createBucket(r -> r.bucket("photos"));
-      s3.putBucketVersioning(
-          r ->
-              r.bucket("photos")
-                  .versioningConfiguration(v -> v.status(BucketVersioningStatus.ENABLED)));
+      createVersioned(s3);
       s3.putObject(
           r -> r.bucket("photos").key("changed").metadata(Map.of("by", "me")),
           RequestBody.fromString("good"));

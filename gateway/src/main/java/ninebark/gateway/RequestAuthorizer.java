@@ -401,6 +401,15 @@ record RequestAuthorizer(
   }
 
   @Override
+  public void authorizeBucket(S3Request request, S3Operation operation) throws IOException {
+    authorize(
+        ConditionSource.of(request, operation, request.existingBucket(), Optional.empty()),
+        operation.action(),
+        request.bucketName(),
+        Optional.empty());
+  }
+
+  @Override
   public Bucket authorize(S3Request request, Access access) throws IOException {
     var name = access.bucket();
     boolean same =

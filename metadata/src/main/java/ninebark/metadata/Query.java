@@ -187,6 +187,21 @@ public sealed interface Query<R> {
       implements Query<VersionListing> {}
 
   /**
+   * Lists the keys whose object is another one than at a moment.
+   *
+   * @param after the listing continues after this position
+   * @param limit the most keys, changed or not, and versions since the moment that are read; at
+   *     least 1
+   */
+  record ListChangedObjects(
+      BucketId bucket,
+      String prefix,
+      Instant moment,
+      Optional<VersionListing.Position> after,
+      int limit)
+      implements Query<ChangedObjects> {}
+
+  /**
    * Lists all versions and delete markers with the properties that lifecycle rules evaluate.
    *
    * @param after the listing continues after this position

@@ -1,22 +1,19 @@
 package ninebark.deploy.user;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
-import ninebark.deploy.s3.KeyListing;
-import ninebark.deploy.s3.ListedVersion;
-import ninebark.deploy.s3.ParallelKeys;
 import ninebark.deploy.s3.S3Client;
 import ninebark.deploy.text.Amounts;
 import ninebark.deploy.text.PastMoment;
 import ninebark.deploy.text.Terminal;
 import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.PercentCoding;
+import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.request.PastBucket;
 import picocli.CommandLine;
@@ -49,11 +46,11 @@ import picocli.CommandLine.Spec;
     })
 public final class RestoreCommand implements Callable<Integer> {
   private static final String SCHEME = "s3://";
-  private static final int PARALLEL = 64;
-  private static final int KEYS_PER_REQUEST = 1_000;
 
   /** Lines that are printed before a question. */
   private static final int EXAMPLES = 10;
+
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
   @Parameters(
       paramLabel = "s3://BUCKET[/PREFIX]",
@@ -86,19 +83,6 @@ public final class RestoreCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   private final Map<String, String> environment;
-  private final AtomicLong changed = new AtomicLong();
-
-  /** Objects that did not exist then. */
-  private final AtomicLong newer = new AtomicLong();
-
-  private final AtomicLong bytes = new AtomicLong();
-  private final AtomicLong failed = new AtomicLong();
-
-  /** Objects for the next request that restores some. Guarded by itself. */
-  private final List<Change> restored = new ArrayList<>();
-
-  /** Objects for the next request that deletes some. Guarded by itself. */
-  private final List<Change> deleted = new ArrayList<>();
 
   public RestoreCommand() {
     this(System.getenv());
@@ -127,47 +111,47 @@ public final class RestoreCommand implements Callable<Integer> {
     var prefix = slash < 0 ? "" : address.substring(slash + 1);
     var past = new PastBucket(bucket, moment(Instant.now()));
     try (var store = gateway.store()) {
-      // The server refuses a moment whose versions it no longer has.
-      var _ = store.document("/" + past.text() + "?list-type=2&max-keys=1");
       if (dryRun || !yes) {
-        walk(store, past, prefix, true);
-        if (changesNothing()) {
-          return reportNothing(past);
+        var planned = walk(store, past, prefix, true);
+        if (changesNothing(planned)) {
+          return reportNothing(past, planned);
         }
         if (dryRun) {
-          report(summary() + ". Nothing was changed.");
+          report(summary(planned) + ". Nothing was changed.");
           return CommandLine.ExitCode.OK;
         }
-        if (!Terminal.confirms(summary() + ". Start?")) {
-          report(summary() + ". Nothing was changed: add --yes to start.");
+        if (!Terminal.confirms(summary(planned) + ". Start?")) {
+          report(summary(planned) + ". Nothing was changed: add --yes to start.");
           return CommandLine.ExitCode.SOFTWARE;
         }
-        List.of(changed, newer, bytes).forEach(count -> count.set(0));
       }
-      walk(store, past, prefix, false);
+      return reportDone(past, walk(store, past, prefix, false));
     }
-    if (changesNothing()) {
-      return reportNothing(past);
+  }
+
+  private int reportDone(PastBucket past, Counts done) {
+    if (changesNothing(done)) {
+      return reportNothing(past, done);
     }
     report(
         "%s (%s) restored%s."
             .formatted(
-                Amounts.count(changed.get() - failed.get(), "object"),
-                Amounts.bytes(bytes.get()),
-                delete ? ", " + newer.get() + " deleted" : newerStay()));
-    if (failed.get() > 0) {
-      report(Amounts.count(failed.get(), "object") + " could not be restored; see above.");
+                Amounts.count(done.restored, "object"),
+                Amounts.bytes(done.bytes),
+                delete ? ", " + done.newer + " deleted" : newerStay(done)));
+    if (done.failed > 0) {
+      report(Amounts.count(done.failed, "object") + " could not be restored; see above.");
       return CommandLine.ExitCode.SOFTWARE;
     }
     return CommandLine.ExitCode.OK;
   }
 
-  private boolean changesNothing() {
-    return changed.get() + (delete ? newer.get() : 0) == 0;
+  private boolean changesNothing(Counts counts) {
+    return counts.restored + counts.failed + (delete ? counts.newer : 0) == 0;
   }
 
-  private int reportNothing(PastBucket past) {
-    report("Nothing to restore to " + past.moment() + newerStay() + ".");
+  private int reportNothing(PastBucket past, Counts counts) {
+    report("Nothing to restore to " + past.moment() + newerStay(counts) + ".");
     return CommandLine.ExitCode.OK;
   }
 
@@ -199,18 +183,18 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private String summary() {
+  private String summary(Counts planned) {
     return "%s (%s) to restore%s"
         .formatted(
-            Amounts.count(changed.get(), "object"),
-            Amounts.bytes(bytes.get()),
-            delete ? ", " + newer.get() + " to delete" : newerStay());
+            Amounts.count(planned.restored, "object"),
+            Amounts.bytes(planned.bytes),
+            delete ? ", " + planned.newer + " to delete" : newerStay(planned));
   }
 
-  private String newerStay() {
-    return newer.get() == 0
+  private static String newerStay(Counts counts) {
+    return counts.newer == 0
         ? ""
-        : "; newer ones that stay: %d (see --delete)".formatted(newer.get());
+        : "; newer ones that stay: %d (see --delete)".formatted(counts.newer);
   }
 
   private void report(String line) {
@@ -220,136 +204,78 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   /**
-   * A key that differs from what it was.
+   * Numbers of objects.
    *
-   * @param then the version to restore; empty if there was no object
+   * @param bytes size of the restored ones
+   * @param newer those that did not exist at the moment
    */
-  private record Change(String key, Optional<ListedVersion> then) {}
+  private record Counts(long restored, long bytes, long newer, long failed) {
+    Counts plus(XmlElement result) {
+      return new Counts(
+          restored + Long.parseLong(result.required("Restored")),
+          bytes + Long.parseLong(result.required("RestoredBytes")),
+          newer + Long.parseLong(result.required("Newer")),
+          failed + result.all("Error").size());
+    }
+  }
 
   /**
-   * Finds all changes since the moment.
+   * Lets the server find all changes since the moment.
    *
    * @param isPreview true to print them, false to undo them
    */
-  private void walk(S3Client store, PastBucket past, String prefix, boolean isPreview)
+  private Counts walk(S3Client store, PastBucket past, String prefix, boolean isPreview)
       throws IOException, InterruptedException {
-    var keys = new KeyListing(store, past.name(), prefix, true);
-    try (var workers = new ParallelKeys(PARALLEL)) {
-      for (var versions = keys.nextKey(); !versions.isEmpty(); versions = keys.nextKey()) {
-        var ofKey = versions;
-        var then =
-            ofKey.stream()
-                .filter(each -> !each.lastModified().isAfter(past.moment()))
-                .findFirst()
-                .filter(each -> !each.isMarker());
-        var now = Optional.of(ofKey.getFirst()).filter(each -> !each.isMarker());
-        if (now.equals(then)) {
-          continue;
-        }
-        var change = new Change(ofKey.getFirst().key(), then);
-        if (isPreview ? mayBeEqual(now, then) : then.isPresent() || delete) {
-          workers.start(() -> add(store, past, change, isPreview));
-        } else {
-          found(change, isPreview);
-        }
+    var target =
+        "/" + past.name() + "?prefix=" + PercentCoding.encode(prefix) + "&restore-versions=";
+    var counts = new Counts(0, 0, 0, 0);
+    long reportedNanos = System.nanoTime();
+    Optional<XmlElement> last = Optional.empty();
+    do {
+      long examples = Math.max(0, EXAMPLES - counts.restored - counts.newer);
+      var document =
+          XmlWriter.document("RestoreVersions", 256)
+              .text("Moment", past.moment().toString())
+              .text("DeleteNewer", delete)
+              .text("DryRun", isPreview)
+              .text("MaxListed", dryRun ? Integer.MAX_VALUE : isPreview ? examples : 0);
+      for (var marker : List.of("KeyMarker", "VersionIdMarker")) {
+        last.flatMap(result -> result.optional("Next" + marker))
+            .ifPresent(value -> document.text(marker, value));
       }
-      workers.finish();
-    }
-    for (var rest : List.of(restored, deleted)) {
-      send(store, past, rest, isPreview);
-      rest.clear();
-    }
+      var body = document.close("RestoreVersions").bytes();
+      var result = store.parse(target, store.send("POST", target, Headers.EMPTY, body));
+      print(result);
+      counts = counts.plus(result);
+      if (!dryRun && System.nanoTime() - reportedNanos > PROGRESS_INTERVAL.toNanos()) {
+        reportedNanos = System.nanoTime();
+        report(
+            Amounts.count(counts.restored, "object")
+                + (isPreview ? " found" : " restored")
+                + " so far");
+      }
+      last = Optional.of(result);
+    } while (last.get().optional("NextKeyMarker").isPresent());
+    return counts;
   }
 
-  private void found(Change change, boolean isPreview) {
-    (change.then().isPresent() ? changed : newer).incrementAndGet();
-    change.then().ifPresent(each -> bytes.addAndGet(each.bytes()));
-    if (isPreview) {
-      print(change);
-    }
-  }
-
-  /** Returns true if an earlier restore may have made the current object. The server knows. */
-  private static boolean mayBeEqual(Optional<ListedVersion> now, Optional<ListedVersion> then) {
-    return now.isPresent()
-        && then.isPresent()
-        && now.get().etag().equals(then.get().etag())
-        && now.get().storageClass().equals(then.get().storageClass());
-  }
-
-  private void print(Change change) {
-    if (dryRun || changed.get() + newer.get() <= EXAMPLES) {
+  private void print(XmlElement result) {
+    for (var object : result.all("Object")) {
       report(
-          change.then().isPresent()
+          object.optional("Size").isPresent()
               ? "restore  %s  (%s of %s)"
                   .formatted(
-                      change.key(),
-                      Amounts.bytes(change.then().get().bytes()),
-                      change.then().get().lastModified())
-              : (delete ? "delete   " : "keep     ") + change.key());
-    }
-  }
-
-  /** Adds a change to those of the next request, and sends that when it is full. */
-  private void add(S3Client store, PastBucket past, Change change, boolean isPreview)
-      throws IOException, InterruptedException {
-    var together = change.then().isPresent() ? restored : deleted;
-    List<Change> full;
-    synchronized (together) {
-      together.add(change);
-      if (together.size() < KEYS_PER_REQUEST) {
-        return;
-      }
-      full = List.copyOf(together);
-      together.clear();
-    }
-    send(store, past, full, isPreview);
-  }
-
-  /** Restores or deletes objects by one request, or asks which of them differ. */
-  private void send(S3Client store, PastBucket past, List<Change> changes, boolean isPreview)
-      throws IOException, InterruptedException {
-    if (changes.isEmpty()) {
-      return;
-    }
-    boolean restores = changes.getFirst().then().isPresent();
-    var root = restores ? "RestoreVersions" : "Delete";
-    var document = XmlWriter.document(root, 128 * changes.size());
-    if (restores) {
-      document.text("Moment", past.moment().toString()).text("DryRun", isPreview);
-    } else {
-      document.text("Quiet", true);
-    }
-    for (var change : changes) {
-      document.open("Object").text("Key", change.key());
-      change
-          .then()
-          .ifPresent(
-              version ->
-                  document
-                      .text("VersionId", version.id())
-                      .text("StorageClass", version.storageClass()));
-      document.close("Object");
-    }
-    var target = "/" + past.name() + (restores ? "?restore-versions=" : "?delete=");
-    var result =
-        store.parse(
-            target, store.send("POST", target, Headers.EMPTY, document.close(root).bytes()));
-    var unchanged = new HashSet<String>();
-    for (var element : result.all("Unchanged")) {
-      unchanged.add(element.required("Key"));
-    }
-    for (var change : changes) {
-      if (!unchanged.contains(change.key())) {
-        found(change, isPreview);
-      }
-    }
-    if (isPreview) {
-      return;
+                      keyOf(object),
+                      Amounts.bytes(Long.parseLong(object.required("Size"))),
+                      object.required("LastModified"))
+              : (delete ? "delete   " : "keep     ") + keyOf(object));
     }
     for (var error : result.all("Error")) {
-      failed.incrementAndGet();
-      report(error.required("Key") + ": not restored: " + error.required("Message"));
+      report(keyOf(error) + ": not restored: " + error.required("Message"));
     }
+  }
+
+  private static String keyOf(XmlElement element) {
+    return PercentCoding.decodeQuery(element.required("Key")).orElseThrow();
   }
 }

@@ -135,33 +135,82 @@ class PastBucketTest {
     root.delete("/photos/restored");
   }
 
+  private static void createVersioned(String bucket) {
+    root.put("/" + bucket, "");
+    root.put(
+        "/" + bucket + "?versioning",
+        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  }
+
+  private static String restoreOf(String past, String more) {
+    var moment = PastBucket.parse(past).orElseThrow().moment();
+    return "<RestoreVersions><Moment>%s</Moment>%s</RestoreVersions>".formatted(moment, more);
+  }
+
   @Test
   @Covers(S3Operation.RESTORE_VERSIONS)
-  void one_request_restores_many_versions_and_names_those_it_cannot() {
-    root.put("/photos/many/1", "old 1", "x-amz-tagging: a=1");
-    root.put("/photos/many/2", "old 2");
-    var first = root.head("/photos/many/1").header("x-amz-version-id");
-    var second = root.head("/photos/many/2").header("x-amz-version-id");
-    var moment = Instant.ofEpochMilli(System.currentTimeMillis());
-    root.put("/photos/many/1", "new");
-    root.delete("/photos/many/2?versionId=" + second);
-    var object = "<Object><Key>%s</Key><VersionId>%s</VersionId></Object>";
-    var document =
-        "<RestoreVersions><Moment>%s</Moment>%s%s</RestoreVersions>"
-            .formatted(
-                moment, object.formatted("many/1", first), object.formatted("many/2", second));
-    var errors = root.post("/photos?restore-versions", document).xml().all("Error");
-    assertThat(root.get("/photos/many/1").text()).isEqualTo("old 1");
-    assertThat(root.head("/photos/many/1").header("x-amz-tagging-count")).isEqualTo("1");
-    assertThat(errors).hasSize(1);
-    assertThat(errors.getFirst().required("Key")).isEqualTo("many/2");
-    assertThat(errors.getFirst().required("Code")).isEqualTo("NoSuchVersion");
-    var other = SignedHttp.other(store);
-    assertThat(other.post("/photos?restore-versions", document).outcome())
-        .isEqualTo("403 AccessDenied");
-    for (var key : List.of("many/1", "many/2")) {
-      root.delete("/photos/" + key);
+  void one_request_restores_the_changed_objects_below_a_prefix() throws InterruptedException {
+    createVersioned("many");
+    for (var key : List.of("in/changed", "in/deleted", "in/same", "out")) {
+      root.put("/many/" + key, "old", "x-amz-tagging: a=1");
     }
+    var past = now();
+    for (var key : List.of("in/changed", "in/new%20+", "out")) {
+      root.put("/many/" + key, "new");
+    }
+    root.delete("/many/in/deleted");
+    var target = "/many?prefix=in%2F&restore-versions";
+
+    var planned =
+        root.post(target, restoreOf(past, "<DryRun>true</DryRun><MaxListed>9</MaxListed>"));
+    assertThat(planned.xml().all("Object"))
+        .extracting(each -> each.required("Key"))
+        .containsExactly("in/changed", "in/deleted", "in/new%20%2B");
+    assertThat(root.get("/many/in/changed").text()).isEqualTo("new");
+
+    var restore = restoreOf(past, "<DeleteNewer>true</DeleteNewer>");
+    var done = root.post(target, restore).xml();
+    assertThat(done.required("Restored")).isEqualTo("2");
+    assertThat(done.required("Newer")).isEqualTo("1");
+    assertThat(listed("many", "")).containsExactly("in/changed", "in/deleted", "in/same", "out");
+    assertThat(root.get("/many/in/changed").text()).isEqualTo("old");
+    assertThat(root.head("/many/in/deleted").header("x-amz-tagging-count")).isEqualTo("1");
+    assertThat(root.get("/many/out").text()).isEqualTo("new");
+    assertThat(root.post(target, restore).xml().required("Restored")).isEqualTo("0");
+  }
+
+  @Test
+  void a_restore_needs_the_right_to_list_versions_and_the_rights_for_each_object()
+      throws InterruptedException {
+    createVersioned("shared");
+    var keys = List.of("a/allowed", "a/denied");
+    keys.forEach(key -> root.put("/shared/" + key, "old"));
+    var restore = restoreOf(now(), "<DeleteNewer>true</DeleteNewer>");
+    keys.forEach(key -> root.put("/shared/" + key, "new"));
+    root.put("/shared/a/newer", "new");
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [
+          {"Effect": "Allow", "Principal": {"AWS": "ACCOUNT"}, "Action": "s3:ListBucketVersions",
+           "Resource": "arn:aws:s3:::shared", "Condition": {"StringEquals": {"s3:prefix": "a/"}}},
+          {"Effect": "Allow", "Principal": {"AWS": "ACCOUNT"},
+           "Action": ["s3:PutObject", "s3:GetObjectVersion"],
+           "Resource": "arn:aws:s3:::shared/a/allowed"}]}
+        """;
+    assertThat(
+            root.put("/shared?policy", policy.replace("ACCOUNT", TestStore.OTHER.number()))
+                .status())
+        .isEqualTo(204);
+    var other = SignedHttp.other(store);
+
+    assertThat(other.post("/shared?restore-versions", restore).outcome())
+        .isEqualTo("403 AccessDenied");
+    assertThat(other.post("/shared?prefix=a%2F&restore-versions", restore).xml().all("Error"))
+        .extracting(each -> each.required("Key") + " " + each.required("Code"))
+        .containsExactly("a/denied AccessDenied", "a/newer AccessDenied");
+    assertThat(root.get("/shared/a/allowed").text()).isEqualTo("old");
+    assertThat(root.get("/shared/a/denied").text()).isEqualTo("new");
+    assertThat(root.get("/shared/a/newer").text()).isEqualTo("new");
   }
 
   @Test

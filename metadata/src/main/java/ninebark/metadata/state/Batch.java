@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.AccountUse;
@@ -32,6 +33,7 @@ final class Batch {
   private final Map<AccountId, AccountUse> accounts = new HashMap<>();
   private IndexState state;
   private Optional<PartitionBounds> bounds = Optional.empty();
+  private OptionalLong identityEpoch = OptionalLong.empty();
   private Optional<Command.Keyspace<?>> command = Optional.empty();
   private Optional<Requester> requester = Optional.empty();
   private boolean isTransfer;
@@ -155,6 +157,14 @@ final class Batch {
       bounds = Optional.of(PartitionState.boundsOf(state, draft));
     }
     return bounds.get();
+  }
+
+  /** Returns the epoch of the identities, which each small upload compares with its own. */
+  long identityEpoch() {
+    if (identityEpoch.isEmpty() || draft.isChanged(Family.BUCKETS, RowKeys.IDENTITY_EPOCH)) {
+      identityEpoch = OptionalLong.of(IdentityRows.epochOf(draft));
+    }
+    return identityEpoch.getAsLong();
   }
 
   /** Returns true if there are other partitions. */

@@ -137,7 +137,13 @@ final class KeyVersions {
   }
 
   Optional<StoredVersion> find(VersionId id) {
-    var current = current();
+    return find(id, current());
+  }
+
+  /**
+   * @param current the result of {@link #current}
+   */
+  Optional<StoredVersion> find(VersionId id, Optional<StoredVersion.ObjectVersion> current) {
     if (current.isPresent() && current.get().id().equals(id)) {
       return Optional.of(current.get());
     }

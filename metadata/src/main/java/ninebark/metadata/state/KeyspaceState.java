@@ -105,7 +105,7 @@ final class KeyspaceState {
    */
   boolean isCurrent(SettingsEpochs epochs, Command.Keyspace<?> command) {
     return batch.bounds().own().isEmpty()
-        && IdentityRows.epochOf(rows) == epochs.identities()
+        && batch.identityEpoch() == epochs.identities()
         && batch
             .bucket(command.bucket())
             .filter(bucket -> bucket.epoch() == epochs.bucket())
@@ -403,7 +403,7 @@ final class KeyspaceState {
     };
   }
 
-  private static Optional<StoredVersion.ObjectVersion> object(StoredVersion existing) {
+  static Optional<StoredVersion.ObjectVersion> object(StoredVersion existing) {
     return existing instanceof StoredVersion.ObjectVersion stored
         ? Optional.of(stored)
         : Optional.empty();
@@ -418,9 +418,15 @@ final class KeyspaceState {
     if (batch.bucket(requested.bucket()).isEmpty()) {
       return new Reply.CopyObject.SourceChanged();
     }
+    var stack = new VersionStack(batch, bucket, copy.key());
+    var current = stack.versions().current();
+    // A restore copies many versions onto their own keys, whose newest ones are read only once.
+    var found =
+        requested.bucket().equals(bucket.id()) && requested.key().equals(copy.key())
+            ? stack.versions().find(requested.version(), current)
+            : new KeyVersions(rows, requested.bucket(), requested.key()).find(requested.version());
     var source =
-        new KeyVersions(rows, requested.bucket(), requested.key())
-            .find(requested.version())
+        found
             .flatMap(KeyspaceState::object)
             .map(StoredVersion.ObjectVersion::row)
             .filter(row -> row.etag().equals(requested.expectedEtag()))
@@ -430,8 +436,6 @@ final class KeyspaceState {
     if (source.isEmpty()) {
       return new Reply.CopyObject.SourceChanged();
     }
-    var stack = new VersionStack(batch, bucket, copy.key());
-    var current = stack.versions().current();
     var refusal =
         PreconditionCheck.refusal(
             copy.precondition(), current.map(StoredVersion.ObjectVersion::row));

@@ -2,6 +2,7 @@ package ninebark.metadata.state;
 
 import java.util.Arrays;
 import java.util.Optional;
+import ninebark.metadata.ChangedObjects;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.LifecycleCandidatePage;
 import ninebark.metadata.Listing;
@@ -118,6 +119,8 @@ public final class OwnRows implements Rows {
               listing.entries().isEmpty() ? Optional.empty() : Optional.of(listing.continued());
           case VersionListing listing when listing.resumeAfter().isEmpty() ->
               listing.entries().isEmpty() ? Optional.empty() : Optional.of(listing.continued());
+          case ChangedObjects changed when changed.resumeAfter().isEmpty() ->
+              changed.entries().isEmpty() ? Optional.empty() : Optional.of(changed.continued());
           case Query.UploadListing(var uploads, var prefixes, boolean truncated, var key, var id)
               when !truncated ->
               uploads.isEmpty() && prefixes.isEmpty()

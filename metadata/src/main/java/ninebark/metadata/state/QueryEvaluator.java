@@ -103,6 +103,7 @@ public record QueryEvaluator(Rows rows) {
               .toList();
       case Query.ListVersions(var bucket, var prefix, var delimiter, var after, int limit) ->
           new VersionWalk(rows, bucket, prefix, delimiter).page(after, limit);
+      case Query.ListChangedObjects list -> new ChangedObjectWalk(rows, list).page();
       case Query.ListLifecycleCandidates(var bucket, var prefix, var after, int limit) ->
           new LifecycleCandidateWalk(rows, bucket, prefix).page(after, limit);
       case Query.MeasureHeader measure -> HeaderMeasurement.page(rows, measure);

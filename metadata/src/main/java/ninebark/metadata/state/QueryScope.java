@@ -70,6 +70,11 @@ public sealed interface QueryScope {
               list.bucket(),
               list.prefix(),
               list.after().map(VersionListing.Position::key).orElse(""));
+      case Query.ListChangedObjects list ->
+          range(
+              list.bucket(),
+              list.prefix(),
+              list.after().map(VersionListing.Position::key).orElse(""));
       case Query.ListLifecycleCandidates list ->
           range(
               list.bucket(),

@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,6 +52,7 @@ import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.state.ChangedObjectsTest;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionMerge;
@@ -82,6 +84,7 @@ class PartitionedIndexTest {
     private final MemoryRows rows;
     private final MemoryIndex index;
     private boolean isGone;
+    private int requestCount;
 
     /**
      * @param callsLeft number of commands that the gateway sends before it ends
@@ -101,6 +104,7 @@ class PartitionedIndexTest {
     @Override
     public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
         throws IOException {
+      requestCount++;
       if (callsLeft.getAndDecrement() <= 0) {
         throw new IOException("the gateway has ended");
       }
@@ -127,6 +131,7 @@ class PartitionedIndexTest {
     @Override
     @SuppressWarnings("unchecked") // The result has the type that the query declares.
     public <R> R query(Query<R> query) throws IOException {
+      requestCount++;
       if (isGone) {
         throw new IOException("the replicas of this partition are gone");
       }
@@ -710,6 +715,8 @@ class PartitionedIndexTest {
           .isEqualTo(objects(model, bucket, prefix, delimiter, 1000));
       assertThat(versions(split, bucket, limit).stream().map(Run::described).toList())
           .isEqualTo(versions(model, bucket, 1000).stream().map(Run::described).toList());
+      assertThat(changed(split, bucket, prefix, limit))
+          .isEqualTo(changed(model, bucket, prefix, 1000));
       assertThat(uploads(split, bucket, limit)).isEqualTo(uploads(model, bucket, 1000));
       for (var count :
           List.of(new Query.CountObjects(bucket.id()), new Query.MeasureUse(bucket.id()))) {
@@ -717,6 +724,13 @@ class PartitionedIndexTest {
       }
       assertThat(split.query(new Query.MeasureAccount(OWNER)))
           .isEqualTo(model.query(new Query.MeasureAccount(OWNER)));
+    }
+
+    private static List<String> changed(Index index, Bucket bucket, String prefix, int limit)
+        throws IOException {
+      return ChangedObjectsTest.all(index, bucket.id(), prefix, Instant.EPOCH, limit).stream()
+          .map(each -> each.key() + " " + each.now().orElseThrow().etag())
+          .toList();
     }
 
     private static List<String> objects(
@@ -1127,6 +1141,58 @@ class PartitionedIndexTest {
       var next = ((Reply.SplitPartition.Split) gateway.submit(split)).next();
       assertThat(next.number()).isEqualTo(number);
     }
+  }
+
+  @Test
+  void each_request_needs_one_partition_however_many_there_are() throws Exception {
+    int keyCount = 2_000;
+    var runs = new ArrayList<Run>();
+    for (int partitionCount : List.of(1, 10, 1_000)) {
+      var run = new Run(1);
+      // The first partition gets no keys: for each of its entries, the test copies its rows.
+      for (int number = 0; number < partitionCount; number++) {
+        var from =
+            new KeyPosition(
+                run.buckets.getFirst().id(), numbered(number * keyCount / partitionCount));
+        run.split.submit(new Command.SplitPartition(from, new UUID(1, number), List.of()));
+      }
+      assertThat(run.split.partitions()).hasSize(1 + partitionCount);
+      runs.add(run);
+    }
+    var threads = ManagementFactory.getThreadMXBean();
+    // In the first round, the gateway and the partitions learn of the bucket.
+    for (int round = 0; round < Integer.getInteger("rounds", 2); round++) {
+      for (var run : runs) {
+        run.partitions.values().forEach(partition -> partition.requestCount = 0);
+        long began = threads.getCurrentThreadCpuTime();
+        for (int number = 0; number < keyCount; number++) {
+          writeReadAndList(run.split, run.buckets.getFirst(), numbered(number * 7 % keyCount));
+        }
+        long nanos = (threads.getCurrentThreadCpuTime() - began) / keyCount;
+        System.out.printf(
+            "MEASURED %d partitions: %d ns for PUT, GET and a listing%n",
+            run.partitions.size() - 1, nanos);
+        if (round > 0) {
+          // The listing of a partition's first key begins in the partition before it.
+          assertThat(run.partitions.values().stream().mapToInt(each -> each.requestCount).sum())
+              .isEqualTo(3 * keyCount + run.partitions.size() - 1);
+        }
+      }
+    }
+  }
+
+  private static ObjectKey numbered(int number) {
+    return new ObjectKey(Integer.toString(100_000 + number));
+  }
+
+  private static void writeReadAndList(Index index, Bucket bucket, ObjectKey key)
+      throws IOException {
+    var content = new Content.Inline(new byte[1]);
+    var object = new NewObject(new ETag("e"), 1, "STANDARD", OWNER, List.of(), List.of(), content);
+    index.submit(new Command.PutObject(bucket.id(), key, object, Precondition.NONE));
+    assertThat(index.query(new Query.ReadObject(bucket.id(), key)).hit()).isPresent();
+    assertThat(index.query(new Query.ListObjects(bucket.id(), key.value(), "", "", 1)).entries())
+        .hasSize(1);
   }
 
   @Test

@@ -3,6 +3,7 @@ package ninebark.gateway.s3.backend;
 import java.io.IOException;
 import java.util.List;
 import ninebark.gateway.access.policy.Policy;
+import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectInfo;
@@ -45,6 +46,9 @@ public interface ResourceAuthorizer {
 
   /** Authorizes an action on the bucket that the request addresses or creates. */
   void authorizeBucket(S3Request request, String action) throws IOException;
+
+  /** Authorizes the request as if it were another operation on its bucket. */
+  void authorizeBucket(S3Request request, S3Operation operation) throws IOException;
 
   /** Authorizes a further action on the requested object. */
   default void authorize(S3Request request, String action) throws IOException {

@@ -89,7 +89,7 @@ record CopyObject(Backend backend) implements Operation {
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    var copy = copy(request);
+    var copy = copy(request, CopySource.of(request));
     var lifecycle = LifecycleHeaders.of(request, backend);
     for (int attempt = 0; ; attempt++) {
       // Looks up and checks the source in each attempt, because it may be another object by now.
@@ -122,9 +122,13 @@ record CopyObject(Backend backend) implements Operation {
    */
   record Planned(Command.CopyObject command, boolean canShareData) {}
 
-  Planned plan(S3Request request) throws IOException {
-    var copy = copy(request);
-    var source = copy.source().find(request, backend);
+  /**
+   * @param from the source that the request names
+   * @param info its metadata
+   */
+  Planned plan(S3Request request, CopySource from, ObjectInfo info) throws IOException {
+    var copy = copy(request, from);
+    var source = from.check(request, backend, info);
     var sourceEncryption = ObjectEncryption.toCopy(request, backend, source.info().headers());
     check(request, copy, source);
     return new Planned(
@@ -133,7 +137,7 @@ record CopyObject(Backend backend) implements Operation {
             && backend.storageClasses().canShareData(source.info(), copy.storageClass()));
   }
 
-  private CopyRequest copy(S3Request request) throws IOException {
+  private CopyRequest copy(S3Request request, CopySource source) throws IOException {
     var headers = request.headers();
     boolean replacesHeaders = replaces(headers, "x-amz-metadata-directive", "metadata");
     boolean replacesTags = replaces(headers, ObjectTags.DIRECTIVE, "tagging");
@@ -143,7 +147,7 @@ record CopyObject(Backend backend) implements Operation {
           "Unknown annotation directive.", ANNOTATION_DIRECTIVE, annotations);
     }
     return new CopyRequest(
-        CopySource.of(request),
+        source,
         Conditions.writePrecondition(headers),
         replacesHeaders,
         replacesHeaders ? ObjectMetadata.of(headers, Limits.MAX_METADATA_BYTES) : List.of(),

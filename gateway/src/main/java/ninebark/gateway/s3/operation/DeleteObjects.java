@@ -77,7 +77,7 @@ record DeleteObjects(Backend backend) implements Operation {
     return S3Response.xml(xml.close("DeleteResult"));
   }
 
-  private static Optional<S3Exception> errorOf(Reply.DeleteObject reply) {
+  static Optional<S3Exception> errorOf(Reply.DeleteObject reply) {
     return switch (reply) {
       case Reply.DeleteObject.Deleted _,
           Reply.DeleteObject.MarkerAdded _,

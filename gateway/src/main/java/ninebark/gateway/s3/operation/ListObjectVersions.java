@@ -66,7 +66,7 @@ record ListObjectVersions(Backend backend) implements Operation {
     return S3Response.xml(xml.close("ListVersionsResult"));
   }
 
-  private static Optional<Position> position(String keyMarker, String versionMarker) {
+  static Optional<Position> position(String keyMarker, String versionMarker) {
     if (keyMarker.isEmpty()) {
       if (!versionMarker.isEmpty()) {
         throw S3Error.invalidArgument(

@@ -1,18 +1,26 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.http.xml.XmlValues;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.protocol.request.PastBucket;
 import ninebark.gateway.protocol.request.Payload;
 import ninebark.gateway.protocol.request.S3Operation;
@@ -20,171 +28,315 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
-import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.parameter.CopySource;
+import ninebark.gateway.s3.parameter.KeyEncoding;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
+import ninebark.gateway.s3.past.PastIndex;
+import ninebark.metadata.ChangedObjects;
 import ninebark.metadata.Command;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionListing.Position;
+import ninebark.metadata.VersionSelector;
 
 /**
- * POST /bucket?restore-versions: makes versions that were current at a moment the newest ones
- * again. Each is authorized and copied as by a PUT with a copy source, and logged like one. One
- * that was restored before stays as it is.
+ * POST /bucket?restore-versions[&amp;prefix=P]: makes the versions that were current at a moment
+ * the newest ones again. The request is authorized like a listing of versions. Each version is
+ * authorized and copied as by a PUT with a copy source, and logged like one. One that was restored
+ * before stays as it is.
  *
  * <pre>{@code
  * <RestoreVersions>
  *   <Moment>2026-12-24T18:30:00Z</Moment>
- *   <DryRun>false</DryRun>
- *   <Object><Key>k</Key><VersionId>id</VersionId><StorageClass>STANDARD</StorageClass></Object>
+ *   <DeleteNewer>false</DeleteNewer>   adds delete markers to objects that did not exist then
+ *   <DryRun>false</DryRun>             changes nothing
+ *   <MaxListed>0</MaxListed>           the most objects that the response names
+ *   <KeyMarker/><VersionIdMarker/>     from the previous response
  * </RestoreVersions>
  * }</pre>
  *
- * <p>The response names the objects that were not restored, with the reasons, and those that are
- * unchanged since the moment. In a dry run, nothing is changed.
+ * <p>One request reads some thousand keys. The response counts the objects ({@code Restored},
+ * {@code RestoredBytes}, {@code Newer}), and has an {@code Error} for each one that was not
+ * changed. If it has a {@code NextKeyMarker}, another request must follow. Keys are
+ * percent-encoded.
  */
 record RestoreVersions(Backend backend) implements Operation {
-  /** Versions that are looked up at the same time, and that the index copies together. */
-  private static final int TOGETHER = 250;
+  /** Keys that the index reads, and changes, together. */
+  private static final int PAGE_KEYS = 250;
+
+  private static final int PAGES_PER_REQUEST = 10;
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    var document = RequestDocument.required(request, backend).expect("RestoreVersions");
-    var past = new PastBucket(request.bucket().name().value(), moment(document));
-    var objects = document.only("Moment", "DryRun", "Object").all("Object");
-    boolean isDryRun = document.optional("DryRun").filter("true"::equals).isPresent();
-    if (objects.isEmpty() || objects.size() > Limits.MAX_DELETE_KEYS) {
-      throw S3Error.MALFORMED_XML.exception();
-    }
-    var xml = XmlWriter.document("RestoreVersionsResult", 256);
-    var log = new KeyLog(backend, request, "BATCH.COPY.OBJECT", 200);
-    for (int first = 0; first < objects.size(); first += TOGETHER) {
-      var some = objects.subList(first, Math.min(objects.size(), first + TOGETHER));
-      var copies = new ArrayList<Callable<Copy>>();
-      some.forEach(object -> copies.add(() -> prepare(request, past, object)));
-      var planned = ParallelWrites.run(copies);
-      for (var copy : isDryRun ? planned : commit(planned)) {
-        var key = copy.key();
-        copy.error().ifPresent(error -> write(xml, key, error));
-        if (copy.isUnchanged()) {
-          xml.open("Unchanged").text("Key", key).close("Unchanged");
-        } else if (!isDryRun) {
-          log.add(key, Optional.of(copy.version()), copy.error());
+    backend.authorizer().authorizeBucket(request, S3Operation.LIST_OBJECT_VERSIONS);
+    var document =
+        RequestDocument.required(request, backend)
+            .expect("RestoreVersions")
+            .only("Moment", "DeleteNewer", "DryRun", "MaxListed", "KeyMarker", "VersionIdMarker");
+    var moment = moment(document);
+    var index = PastIndex.of(backend, request.bucket(), moment, request.now());
+    var prefix = request.query().first("prefix").orElse("");
+    var restore = new Restore(backend, request, moment, document);
+    Function<Optional<Position>, Callable<ChangedObjects>> pageAfter =
+        after ->
+            () ->
+                index.query(
+                    new Query.ListChangedObjects(
+                        request.bucket().id(), prefix, moment, after, PAGE_KEYS));
+    try (var reader = Executors.newVirtualThreadPerTaskExecutor()) {
+      var next = reader.submit(pageAfter.apply(position(document)));
+      for (int pages = 1; ; pages++) {
+        var page = await(next);
+        boolean isLast = page.resumeAfter().isEmpty() || pages == PAGES_PER_REQUEST;
+        if (!isLast) {
+          // It has other keys, so it can be read while these are changed.
+          next = reader.submit(pageAfter.apply(page.resumeAfter()));
+        }
+        restore.add(page.entries());
+        if (isLast) {
+          return restore.response(page.resumeAfter());
         }
       }
     }
-    return S3Response.xml(xml.close("RestoreVersionsResult"));
+  }
+
+  private static ChangedObjects await(Future<ChangedObjects> page) throws IOException {
+    try {
+      return page.get();
+    } catch (ExecutionException failed) {
+      throw new IOException(failed.getCause().getMessage(), failed.getCause());
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while versions were listed");
+    }
   }
 
   private static Instant moment(XmlElement document) {
     var text = document.required("Moment");
     try {
-      return Instant.parse(text);
-    } catch (DateTimeException malformed) {
+      return Instant.ofEpochMilli(Instant.parse(text).toEpochMilli());
+    } catch (DateTimeException | ArithmeticException malformed) {
       throw S3Error.invalidArgument("The moment must be in ISO 8601 format", "Moment", text);
     }
   }
 
-  private static void write(XmlWriter xml, String key, S3Exception error) {
-    xml.open("Error")
-        .text("Key", key)
-        .text("Code", error.error().code())
-        .text("Message", error.message())
-        .close("Error");
+  private static boolean flag(XmlElement document, String name) {
+    return XmlValues.flag(document.optional(name).orElse("false"))
+        .orElseThrow(S3Error.MALFORMED_XML::exception);
   }
 
-  /**
-   * The copy of one version.
-   *
-   * @param isUnchanged true if the newest version is equal
-   * @param request present if it must be copied alone
-   * @param command present if the index can copy it together with others
-   */
-  private record Copy(
-      String key,
-      String version,
-      boolean isUnchanged,
-      Optional<S3Request> request,
-      Optional<Command.CopyObject> command,
-      Optional<S3Exception> error) {
-    Copy with(Optional<S3Exception> result) {
-      return new Copy(key, version, false, Optional.empty(), Optional.empty(), result);
+  private static Optional<Position> position(XmlElement document) {
+    var marker = document.optional("KeyMarker").orElse("");
+    var key =
+        PercentCoding.decodeQuery(marker)
+            .filter(text -> !Address.isTooLong(text))
+            .orElseThrow(() -> S3Error.invalidArgument("Invalid key marker", "KeyMarker", marker));
+    return ListObjectVersions.position(key, document.optional("VersionIdMarker").orElse(""));
+  }
+
+  /** The changes of one request, and the response about them. Threads: one. */
+  private static final class Restore {
+    private final Backend backend;
+    private final S3Request request;
+    private final PastBucket past;
+    private final String sourcePath;
+    private final boolean deletesNewer;
+    private final boolean isDryRun;
+    private final XmlWriter xml = XmlWriter.document("RestoreVersionsResult", 256);
+
+    /** Objects that the response may still name. */
+    private long roomCount;
+
+    private long restoredCount;
+    private long restoredBytes;
+    private long newerCount;
+
+    /** A version that is restored by a copy. */
+    private record Copy(ObjectInfo version, S3Request request, CopyObject.Planned planned) {}
+
+    Restore(Backend backend, S3Request request, Instant moment, XmlElement document) {
+      this.backend = backend;
+      this.request = request;
+      past = new PastBucket(request.bucket().name().value(), moment);
+      sourcePath = "/" + past.text() + "/";
+      deletesNewer = flag(document, "DeleteNewer");
+      isDryRun = flag(document, "DryRun");
+      roomCount =
+          XmlValues.number(document.optional("MaxListed").orElse("0"))
+              .orElseThrow(S3Error.MALFORMED_XML::exception);
     }
-  }
 
-  /** Checks whether a version can be restored, and looks it up. */
-  private Copy prepare(S3Request request, PastBucket past, XmlElement object) throws IOException {
-    object.only("Key", "VersionId", "StorageClass");
-    var key = object.required("Key");
-    var version = object.required("VersionId");
-    var source =
-        "/%s/%s?versionId=%s"
-            .formatted(past.text(), PercentCoding.encodePath(key), PercentCoding.encode(version));
-    var headers = Headers.builder().add(CopySource.HEADER, source);
-    object
-        .optional("StorageClass")
-        .ifPresent(storageClass -> headers.add("x-amz-storage-class", storageClass));
-    try {
-      var copy = request.forObject(new ObjectKey(key), headers.build(), Payload.NONE);
-      var access = Access.as(S3Operation.COPY_OBJECT, Optional.empty(), past.name(), copy.key());
-      var _ = backend.authorizer().authorize(copy, access);
-      var planned = new CopyObject(backend).plan(copy);
-      if (isDone(planned.command())) {
-        return new Copy(key, version, true, Optional.empty(), Optional.empty(), Optional.empty());
+    void add(List<ChangedObjects.Entry> entries) throws IOException {
+      var copies = new ArrayList<Copy>();
+      var deletions = new ArrayList<Command.DeleteObject>();
+      for (var entry : entries) {
+        try {
+          if (entry.then().isPresent()) {
+            plan(entry.then().get(), entry.now()).ifPresent(copies::add);
+          } else if (deletesNewer && !isDryRun) {
+            deletions.add(deletion(entry.key()));
+          } else {
+            addNewer(entry.key());
+          }
+        } catch (S3Exception refused) {
+          addError(entry.key(), entry.then().map(ObjectInfo::version), refused);
+        }
       }
-      var command = Optional.of(planned.command()).filter(_ -> planned.canShareData());
-      return new Copy(key, version, false, Optional.of(copy), command, Optional.empty());
-    } catch (S3Exception refused) {
-      return new Copy(
-          key, version, false, Optional.empty(), Optional.empty(), Optional.of(refused));
+      copy(copies);
+      delete(deletions);
+    }
+
+    /** Checks the copy of a version. Empty in a dry run, or if the object needs none. */
+    private Optional<Copy> plan(ObjectInfo then, Optional<ObjectInfo> now) throws IOException {
+      var similar = now.filter(current -> current.etag().equals(then.etag()));
+      if (isDryRun && similar.isEmpty()) {
+        addRestored(then);
+        return Optional.empty();
+      }
+      var key = then.key();
+      var headers =
+          Headers.builder()
+              .add(
+                  CopySource.HEADER,
+                  sourcePath
+                      + PercentCoding.encodePath(key.value())
+                      + "?versionId="
+                      + PercentCoding.encode(then.version().text()))
+              .add("x-amz-storage-class", then.storageClass());
+      var copy = request.forObject(key, headers.build(), Payload.NONE);
+      var access = Access.as(S3Operation.COPY_OBJECT, Optional.empty(), past.name(), key);
+      var _ = backend.authorizer().authorize(copy, access);
+      var source =
+          new CopySource(
+              past.name(),
+              key,
+              new VersionSelector.Exactly(then.version()),
+              Optional.of(past.moment()));
+      var planned = new CopyObject(backend).plan(copy, source, then);
+      if (similar.isPresent() && has(similar.get(), planned.command().attributes())) {
+        return Optional.empty();
+      }
+      if (isDryRun) {
+        addRestored(then);
+        return Optional.empty();
+      }
+      return Optional.of(new Copy(then, copy, planned));
+    }
+
+    /** Copies versions, most of them in one write of the index. */
+    private void copy(List<Copy> copies) throws IOException {
+      var commands =
+          copies.stream()
+              .map(Copy::planned)
+              .filter(CopyObject.Planned::canShareData)
+              .map(CopyObject.Planned::command)
+              .toList();
+      var replies = backend.index().submitAll(commands).iterator();
+      for (var copy : copies) {
+        var version = copy.version();
+        try {
+          if (!copy.planned().canShareData()
+              || !(replies.next() instanceof Reply.CopyObject.Copied)) {
+            var _ = new CopyObject(backend).handle(copy.request());
+          }
+          addRestored(version);
+          log(version.key(), Optional.of(version.version()), Optional.empty());
+        } catch (S3Exception refused) {
+          addError(version.key(), Optional.of(version.version()), refused);
+        }
+      }
+    }
+
+    private Command.DeleteObject deletion(ObjectKey key) throws IOException {
+      var access = Access.as(S3Operation.DELETE_OBJECT, Optional.empty(), past.name(), key);
+      var bucket = backend.authorizer().authorize(request, access);
+      return new Command.DeleteObject(
+          bucket.id(), key, VersionSelector.CURRENT, new Precondition.None(), false);
+    }
+
+    private void delete(List<Command.DeleteObject> deletions) throws IOException {
+      var replies = backend.index().submitAll(deletions).iterator();
+      for (var deletion : deletions) {
+        var error = DeleteObjects.errorOf(replies.next());
+        if (error.isPresent()) {
+          addError(deletion.key(), Optional.empty(), error.get());
+        } else {
+          addNewer(deletion.key());
+          log(deletion.key(), Optional.empty(), error);
+        }
+      }
+    }
+
+    private void addRestored(ObjectInfo version) {
+      restoredCount++;
+      restoredBytes += version.length();
+      if (roomCount-- > 0) {
+        xml.open("Object")
+            .text("Key", KeyEncoding.URL.encode(version.key().value()))
+            .text("Size", version.length())
+            .text("LastModified", HttpDates.xmlMillis(version.lastModified()))
+            .close("Object");
+      }
+    }
+
+    private void addNewer(ObjectKey key) {
+      newerCount++;
+      if (roomCount-- > 0) {
+        xml.open("Object").text("Key", KeyEncoding.URL.encode(key.value())).close("Object");
+      }
+    }
+
+    private void addError(ObjectKey key, Optional<VersionId> copied, S3Exception error) {
+      xml.open("Error")
+          .text("Key", KeyEncoding.URL.encode(key.value()))
+          .text("Code", error.error().code())
+          .text("Message", error.message())
+          .close("Error");
+      if (!isDryRun) {
+        log(key, copied, Optional.of(error));
+      }
+    }
+
+    /**
+     * @param copied empty for a deletion
+     */
+    private void log(ObjectKey key, Optional<VersionId> copied, Optional<S3Exception> error) {
+      var log =
+          copied.isPresent()
+              ? new KeyLog(backend, request, "BATCH.COPY.OBJECT", 200)
+              : new KeyLog(backend, request, "BATCH.DELETE.OBJECT", 204);
+      log.add(key.value(), copied.map(VersionId::text), error);
+    }
+
+    S3Response response(Optional<Position> next) {
+      xml.text("Restored", restoredCount)
+          .text("RestoredBytes", restoredBytes)
+          .text("Newer", newerCount);
+      if (next.isPresent()) {
+        xml.text("NextKeyMarker", KeyEncoding.URL.encode(next.get().key()));
+        next.get().version().ifPresent(id -> xml.text("NextVersionIdMarker", id.text()));
+      }
+      return S3Response.xml(xml.close("RestoreVersionsResult"));
     }
   }
 
-  /** Returns true if the newest version is what a copy would make of it. */
-  private boolean isDone(Command.CopyObject copy) throws IOException {
-    var newest = backend.query(new Query.HeadObject(copy.bucket(), copy.key())).hit();
-    var expected = copy.attributes();
-    return newest
-        .filter(info -> info.etag().equals(copy.source().expectedEtag()))
-        .filter(info -> info.storageClass().equals(expected.storageClass()))
-        .filter(info -> ownHeaders(info).equals(expected.headers()))
-        .filter(info -> info.tags().equals(expected.tags()))
-        .filter(info -> info.grants().equals(expected.grants()))
-        .isPresent();
+  /** Returns true if an object has what a copy would give it. */
+  private static boolean has(ObjectInfo object, Command.CopyAttributes expected) {
+    return object.storageClass().equals(expected.storageClass())
+        && ownHeaders(object).equals(expected.headers())
+        && object.tags().equals(expected.tags())
+        && object.grants().equals(expected.grants());
   }
 
   private static List<Header> ownHeaders(ObjectInfo object) {
     return object.headers().stream()
         .filter(header -> !header.name().equals(ReplicationStatus.HEADER))
         .toList();
-  }
-
-  /** Copies versions, most of them in one write of the index. */
-  private List<Copy> commit(List<Copy> copies) throws IOException {
-    var commands = copies.stream().flatMap(copy -> copy.command().stream()).toList();
-    var replies =
-        (commands.isEmpty() ? List.<Reply.CopyObject>of() : backend.index().submitAll(commands))
-            .iterator();
-    var results = new ArrayList<Copy>();
-    for (var copy : copies) {
-      boolean isCopied =
-          copy.command().isPresent() && replies.next() instanceof Reply.CopyObject.Copied;
-      results.add(
-          isCopied || copy.request().isEmpty() ? copy : copy.with(copyAlone(copy.request().get())));
-    }
-    return results;
-  }
-
-  private Optional<S3Exception> copyAlone(S3Request copy) throws IOException {
-    try {
-      var _ = new CopyObject(backend).handle(copy);
-      return Optional.empty();
-    } catch (S3Exception refused) {
-      return Optional.of(refused);
-    }
   }
 }

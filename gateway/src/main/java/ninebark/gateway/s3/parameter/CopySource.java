@@ -140,12 +140,9 @@ public record CopySource(
     return new Opened(check(request, backend, from, object.info()), object.content());
   }
 
-  /** Does the same as {@link #open}, without the content. */
-  public Found find(S3Request request, Backend backend) throws IOException {
-    var from = readable(request, backend);
-    var info =
-        found(index(request, backend, from).query(new Query.HeadObject(from.id(), key, version)));
-    return check(request, backend, from, info);
+  /** Does the same as {@link #open} with a source that was looked up already. */
+  public Found check(S3Request request, Backend backend, ObjectInfo info) throws IOException {
+    return check(request, backend, readable(request, backend), info);
   }
 
   /** Returns the source's bucket, if this request may read the source. */
