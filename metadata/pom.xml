@@ -19,6 +19,11 @@
       <groupId>ninebark</groupId>
       <artifactId>ninebark-storage-node</artifactId>
     </dependency>
+    <!-- The digest of log entries. -->
+    <dependency>
+      <groupId>com.dynatrace.hash4j</groupId>
+      <artifactId>hash4j</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>

@@ -1,8 +1,8 @@
 package ninebark.metadata.rows;
 
+import com.dynatrace.hash4j.hashing.Hasher128;
+import com.dynatrace.hash4j.hashing.Hashing;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,23 +15,25 @@ import ninebark.metadata.Command;
  * <pre>
  * offset  bytes  field (big-endian)
  *      0      4  magic "NBIE"
- *      4      1  version, now 1
+ *      4      1  version, now 2
  *      5     16  submitter
  *     21      8  sequence number of the batch, from 1
  *     29      8  watermark: the submitter has received the replies of all batches up to here
  *     37      8  time of the submitter's clock, milliseconds since 1970
  *     45      4  number of commands
  *     49         for each: length (4), bytes of {@link CommandFormat}
- *    end     16  the first half of the SHA-256 of all bytes before
+ *    end     16  XXH128 of all bytes before
  * </pre>
  *
  * Raft's own CRC-32C misses one of four thousand million damaged entries; this digest misses none.
+ * It need not be a cryptographic one, because whoever can change an entry can change its digest.
  */
 public final class EntryFormat {
   private static final int MAGIC = 0x4e424945;
-  private static final byte VERSION = 1;
+  private static final byte VERSION = 2;
   private static final int HEAD_BYTES = 49;
   private static final int DIGEST_BYTES = 16;
+  private static final Hasher128 XXH128 = Hashing.xxh3_128();
 
   /** Size of an entry without its commands. */
   public static final int OVERHEAD_BYTES = HEAD_BYTES + DIGEST_BYTES;
@@ -65,7 +67,7 @@ public final class EntryFormat {
     for (var command : commands) {
       buffer.putInt(command.length).put(command);
     }
-    buffer.put(digest(buffer.array(), size - DIGEST_BYTES), 0, DIGEST_BYTES);
+    buffer.put(digest(buffer.array(), size - DIGEST_BYTES));
     return buffer.array();
   }
 
@@ -75,8 +77,7 @@ public final class EntryFormat {
     }
     if (bytes[4] != VERSION) {
       throw new DamagedRowException(
-          ("log entry: has version %s, expected at most %s: it was written by a"
-                  + " newer Ninebark")
+          "log entry: has version %s, expected %s: it was written by another version of Ninebark"
               .formatted(bytes[4], VERSION));
     }
     int sealed = bytes.length - DIGEST_BYTES;
@@ -119,12 +120,10 @@ public final class EntryFormat {
   }
 
   private static byte[] digest(byte[] bytes, int length) {
-    try {
-      var sha = MessageDigest.getInstance("SHA-256");
-      sha.update(bytes, 0, length);
-      return sha.digest();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    var hash = XXH128.hashBytesTo128Bits(bytes, 0, length);
+    return ByteBuffer.allocate(DIGEST_BYTES)
+        .putLong(hash.getMostSignificantBits())
+        .putLong(hash.getLeastSignificantBits())
+        .array();
   }
 }

@@ -253,8 +253,9 @@ class FormatsTest {
     assertThatThrownBy(() -> ObjectRow.decode(ROW, row))
         .hasMessageContaining("has version 2, expected 1");
     var entry = entry();
-    entry[4] = 2;
-    assertThatThrownBy(() -> EntryFormat.decode(entry)).hasMessageContaining("has version 2");
+    entry[4] = 1;
+    assertThatThrownBy(() -> EntryFormat.decode(entry))
+        .hasMessageContaining("has version 1, expected 2");
   }
 
   @Test
