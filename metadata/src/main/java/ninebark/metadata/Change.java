@@ -25,6 +25,10 @@ public record Change(
     Instant time,
     Optional<Requester> requester,
     Optional<Detail> detail) {
+  public Change withSequence(long number) {
+    return new Change(number, kind, key, version, etag, length, time, requester, detail);
+  }
+
   /** The kinds of changes, as S3 distinguishes them. */
   public enum Kind {
     PUT,

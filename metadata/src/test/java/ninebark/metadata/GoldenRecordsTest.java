@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import ninebark.metadata.fixture.RecordSamples;
 import ninebark.metadata.rows.AnnotationRow;
+import ninebark.metadata.rows.ChangesRow;
 import ninebark.metadata.rows.GarbageRow;
 import ninebark.metadata.rows.MarkerRow;
 import ninebark.metadata.rows.PartRow;
@@ -47,6 +48,7 @@ class GoldenRecordsTest {
           LifecycleProgress.class,
           Reencoding.class,
           AnnotationRow.class,
+          ChangesRow.class,
           GarbageRow.class,
           MarkerRow.class,
           PartRow.class,

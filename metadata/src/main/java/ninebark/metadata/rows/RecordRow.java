@@ -47,7 +47,10 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
   public static final RecordRow<PartitionBounds> PARTITION =
       of("partition", 'P', PartitionBounds.class);
 
-  /** A change of an object. */
+  /** Changes in the feed of a bucket. */
+  public static final RecordRow<ChangesRow> CHANGES = of("changes", 'F', ChangesRow.class);
+
+  /** A change that is added to a feed when it is due. */
   public static final RecordRow<Change> CHANGE = of("change", 'H', Change.class);
 
   /** A rename to another partition that is not finished. */

@@ -1,7 +1,9 @@
 package ninebark.metadata.state;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -10,6 +12,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.AccountUse;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Change;
 import ninebark.metadata.Command;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
@@ -31,6 +34,10 @@ final class Batch {
   private final Map<BucketId, Optional<Bucket>> buckets;
   private final Map<BucketId, BucketUse> counters = new HashMap<>();
   private final Map<AccountId, AccountUse> accounts = new HashMap<>();
+
+  /** Changes that are not in the rows of their feeds yet, in their order. */
+  private final Map<BucketId, List<Change>> changes = new HashMap<>();
+
   private IndexState state;
   private Optional<PartitionBounds> bounds = Optional.empty();
   private OptionalLong identityEpoch = OptionalLong.empty();
@@ -77,10 +84,23 @@ final class Batch {
     state = attempt.state;
     counters.putAll(attempt.counters);
     accounts.putAll(attempt.accounts);
+    attempt.changes.forEach((bucket, added) -> added.forEach(change -> addChange(bucket, change)));
   }
 
-  /** Writes the clock, the sequences and the counters to the draft. */
+  /** Adds a change to the feed of a bucket, which gives it its number when it is saved. */
+  void addChange(BucketId bucket, Change change) {
+    changes.computeIfAbsent(bucket, _ -> new ArrayList<>()).add(change);
+  }
+
+  /** Writes the added changes to the draft. */
+  void saveChanges() {
+    changes.forEach((bucket, added) -> ChangeRows.append(draft, bucket, added));
+    changes.clear();
+  }
+
+  /** Writes the changes, the clock, the sequences and the counters to the draft. */
   void saveState() {
+    saveChanges();
     state.save(draft);
     counters.forEach((bucket, use) -> use.save(bucket, draft));
     accounts.forEach(
@@ -112,8 +132,9 @@ final class Batch {
     return isTransfer;
   }
 
-  /** Notes that the next command is none of the keyspace. */
+  /** Notes that the next command is none of the keyspace. Only those read the change feeds. */
   void beginRoot() {
+    saveChanges();
     command = Optional.empty();
     requester = Optional.empty();
   }

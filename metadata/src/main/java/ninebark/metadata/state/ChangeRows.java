@@ -1,6 +1,7 @@
 package ninebark.metadata.state;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,9 @@ import ninebark.metadata.Requester;
 import ninebark.metadata.Restore;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.rows.ChangesRow;
 import ninebark.metadata.rows.ConsumersRow;
+import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.ObjectRow;
@@ -31,15 +34,18 @@ import ninebark.metadata.rows.Rows;
  * The rows of the change feeds. A bucket has one in each of its partitions while it has consumers;
  * other buckets cost nothing.
  *
- * <p>Invariant: the rows of a feed are those of all changes after {@code removed}, up to {@code
- * last}. They are removed once all consumers have received them, or when there are too many; a
- * consumer sees by the numbers what it missed.
+ * <p>Invariant: the rows of a feed have all changes after {@code removed}, up to {@code last}. The
+ * first row may have older ones too. They are removed once all consumers have received them, or
+ * when there are too many; a consumer sees by the numbers what it missed.
  */
 final class ChangeRows {
   /** Maximum changes that a feed keeps for a consumer that does not receive them. */
   static final int MAX_CHANGES = 1_000_000;
 
-  /** Maximum rows that one command removes, so that every log entry is applied quickly. */
+  /** Maximum changes in a row, so that reading a few does not decode many. */
+  private static final int MAX_ROW_CHANGES = 50;
+
+  /** Maximum changes that one command removes, so that every log entry is applied quickly. */
   static final int MAX_REMOVED = 5_000;
 
   private ChangeRows() {}
@@ -231,6 +237,7 @@ final class ChangeRows {
         add(batch, bucket.get(), change);
       }
     }
+    batch.saveChanges();
   }
 
   private static boolean isRestored(Rows rows, BucketId bucket, Change change) {
@@ -245,14 +252,10 @@ final class ChangeRows {
   }
 
   private static void add(Batch batch, Bucket bucket, Change change) {
-    var rows = batch.rows();
-    var boundsKey = RowKeys.feed(bucket.id());
-    var before = Bounds.read(rows, boundsKey);
-    long sequence = before.last() + 1;
-    var at = RowKeys.change(bucket.id(), sequence);
-    var added =
+    batch.addChange(
+        bucket.id(),
         new Change(
-            sequence,
+            0,
             change.kind(),
             change.key(),
             change.version(),
@@ -260,14 +263,34 @@ final class ChangeRows {
             change.length(),
             batch.now(),
             batch.requester(),
-            change.detail());
-    rows.put(Family.CHANGES, at, RecordRow.CHANGE.encode(at, added));
-    long removed = before.removed();
-    if (sequence - removed > MAX_CHANGES) {
-      removed++;
-      rows.delete(Family.CHANGES, RowKeys.change(bucket.id(), removed));
+            change.detail()));
+  }
+
+  /** Numbers changes, and writes them behind the others of a feed. */
+  static void append(Draft rows, BucketId bucket, List<Change> changes) {
+    var boundsKey = RowKeys.feed(bucket);
+    var before = Bounds.read(rows, boundsKey);
+    long last = before.last();
+    for (int first = 0; first < changes.size(); first += MAX_ROW_CHANGES) {
+      var numbered = new ArrayList<Change>();
+      for (var change : changes.subList(first, Math.min(changes.size(), first + MAX_ROW_CHANGES))) {
+        numbered.add(change.withSequence(++last));
+      }
+      var at = RowKeys.change(bucket, last);
+      rows.put(Family.CHANGES, at, RecordRow.CHANGES.encode(at, new ChangesRow(numbered)));
     }
-    new Bounds(sequence, removed).write(rows, boundsKey);
+    long removed = Math.max(before.removed(), last - MAX_CHANGES);
+    remove(rows, bucket, before.removed(), removed);
+    new Bounds(last, removed).write(rows, boundsKey);
+  }
+
+  /** Deletes the rows whose last change is after one number, and not after another one. */
+  private static void remove(Draft rows, BucketId bucket, long after, long last) {
+    if (after < last) {
+      var from = RowKeys.change(bucket, after + 1);
+      rows.first(Integer.MAX_VALUE, Family.CHANGES, from, RowKeys.change(bucket, last + 1))
+          .forEach(row -> rows.delete(Family.CHANGES, row.key()));
+    }
   }
 
   /**
@@ -384,12 +407,11 @@ final class ChangeRows {
         Math.min(
             positions.values().stream().mapToLong(each -> each).min().orElse(bounds.last()),
             bounds.removed() + MAX_REMOVED);
-    long removed = bounds.removed();
-    while (removed < last
-        && (watched.isEmpty() || !read(rows, bucket, removed + 1).time().isAfter(oldest))) {
-      removed++;
-      rows.delete(Family.CHANGES, RowKeys.change(bucket, removed));
-    }
+    long removed =
+        Math.max(
+            bounds.removed(),
+            watched.isEmpty() ? last : lastOld(rows, bucket, bounds.removed(), last, oldest));
+    remove(rows, bucket, bounds.removed(), removed);
     if (removed == bounds.last() && isDeleted) {
       rows.delete(Family.CHANGES, RowKeys.consumers(bucket));
       rows.delete(Family.CHANGES, boundsKey);
@@ -470,9 +492,34 @@ final class ChangeRows {
     }
   }
 
-  private static Change read(Rows rows, BucketId bucket, long sequence) {
-    var key = RowKeys.change(bucket, sequence);
-    return RecordRow.CHANGE.decode(key, rows.get(Family.CHANGES, key).orElseThrow());
+  /**
+   * Returns the number of the last change that is not newer than a time, at most {@code limit}.
+   *
+   * @param after number of a change that is known to be so old
+   */
+  private static long lastOld(Rows rows, BucketId bucket, long after, long limit, Instant time) {
+    long last = after;
+    try (var walk = scan(rows, bucket, after)) {
+      for (; last < limit && walk.isValid(); walk.next()) {
+        var newest = decode(walk).getLast();
+        if (newest.time().isAfter(time)) {
+          break;
+        }
+        last = newest.sequence();
+      }
+    }
+    return Math.min(last, limit);
+  }
+
+  /** Returns a cursor over the rows with the changes after this one. */
+  private static Cursor scan(Rows rows, BucketId bucket, long after) {
+    var until = RowKeys.change(bucket, Long.MAX_VALUE);
+    return rows.scan(Family.CHANGES, RowKeys.change(bucket, after + 1), until);
+  }
+
+  private static List<Change> decode(Cursor at) {
+    var row = at.row();
+    return RecordRow.CHANGES.decode(row.key(), row.value()).changes();
   }
 
   /** Lists feeds by bucket, those after {@code after}. */
@@ -522,9 +569,17 @@ final class ChangeRows {
       // Its changes are being trimmed. That must not look like a gap.
       return List.of();
     }
-    var until = RowKeys.change(bucket, Long.MAX_VALUE);
-    return rows.first(limit, Family.CHANGES, RowKeys.change(bucket, after + 1), until).stream()
-        .map(row -> RecordRow.CHANGE.decode(row.key(), row.value()))
-        .toList();
+    long known = Math.max(after, Bounds.read(rows, RowKeys.feed(bucket)).removed());
+    var found = new ArrayList<Change>();
+    try (var walk = scan(rows, bucket, known)) {
+      for (; found.size() < limit && walk.isValid(); walk.next()) {
+        for (var change : decode(walk)) {
+          if (change.sequence() > known && found.size() < limit) {
+            found.add(change);
+          }
+        }
+      }
+    }
+    return found;
   }
 }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -390,6 +391,33 @@ class ChangeFeedTest {
     assertThat(changes(bucket, 0)).isEmpty();
     assertThat(index.query(new Query.FindBucket(new BucketName("bucket"))).orElseThrow())
         .matches(found -> !found.hasConsumers());
+  }
+
+  @Test
+  void changes_of_one_entry_share_rows_and_are_read_and_removed_from_any_position() {
+    var rows = new MemoryRows();
+    var small = new MemoryIndex(() -> Instant.ofEpochMilli(now.addAndGet(1000)), rows);
+    var create = new Command.CreateBucket(new BucketName("bucket"), OWNER, "us-east-1");
+    var bucket = ((Reply.CreateBucket.Created) small.submit(create)).bucket().id();
+    small.submit(new Command.SetNotifications(bucket, "configuration", Set.of("one")));
+    small.submitAll(
+        LongStream.rangeClosed(1, 120).mapToObj(n -> put(bucket, "key" + n, 1)).toList());
+    var first = RowKeys.change(bucket, 0);
+    var end = RowKeys.change(bucket, Long.MAX_VALUE);
+    assertThat(rows.first(999, Family.CHANGES, first, end)).hasSize(3);
+
+    for (long received = 0; received < 120; received += 7) {
+      small.submit(new Command.SaveReceived(0, bucket, Map.of("one", received)));
+      assertThat(small.query(new Query.ListChanges(0, bucket, 0, 9)))
+          .map(change -> change.sequence() + " " + change.key())
+          .isEqualTo(
+              LongStream.rangeClosed(received + 1, 120)
+                  .limit(9)
+                  .mapToObj(n -> n + " key" + n)
+                  .toList());
+    }
+    small.submit(new Command.SaveReceived(0, bucket, Map.of("one", 120L)));
+    assertThat(rows.first(999, Family.CHANGES, first, end)).isEmpty();
   }
 
   @Test

@@ -3,19 +3,23 @@ package ninebark.gateway.s3.destination;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Protocol;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.Response;
-import redis.clients.jedis.params.XAddParams;
 
 /**
  * A stream of Redis or Valkey. Each entry has the fields {@code id}, {@code key}, {@code event}.
  */
 final class RedisStream implements DestinationClient {
   private static final int TIMEOUT_MILLIS = 5_000;
+  private static final byte[] NEXT_ENTRY = bytes("*");
+  private static final byte[] ID = bytes("id");
+  private static final byte[] KEY = bytes("key");
+  private static final byte[] EVENT = bytes("event");
 
   private final byte[] stream;
   private final RedisClient client;
@@ -42,22 +46,19 @@ final class RedisStream implements DestinationClient {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static Map<byte[], byte[]> fields(String id, String key, byte[] body) {
-    return Map.of(bytes("id"), bytes(id), bytes("key"), bytes(key), bytes("event"), body);
+  /** Returns the arguments of XADD. Jedis' own method for it takes longer. */
+  private byte[][] entry(String id, String key, byte[] body) {
+    return new byte[][] {stream, NEXT_ENTRY, ID, bytes(id), KEY, bytes(key), EVENT, body};
   }
 
   @Override
   public void sendAll(List<Message> messages) {
     try (var pipeline = client.pipelined()) {
-      var entries =
-          messages.stream()
-              .map(
-                  each ->
-                      pipeline.xadd(
-                          stream,
-                          XAddParams.xAddParams(),
-                          fields(each.id(), each.key(), each.body())))
-              .toList();
+      var entries = new ArrayList<Response<Object>>(messages.size());
+      for (var each : messages) {
+        entries.add(
+            pipeline.sendCommand(Protocol.Command.XADD, entry(each.id(), each.key(), each.body())));
+      }
       pipeline.sync();
       // Throws the error of an entry that was refused.
       entries.forEach(Response::get);
@@ -66,9 +67,8 @@ final class RedisStream implements DestinationClient {
 
   @Override
   public String send(String id, String key, byte[] body) {
-    var fields = fields(id, key, body);
-    return "entry "
-        + new String(client.xadd(stream, XAddParams.xAddParams(), fields), StandardCharsets.UTF_8);
+    sendAll(List.of(new Message(id, key, body)));
+    return "added to the stream";
   }
 
   @Override

@@ -1,32 +1,30 @@
 package ninebark.gateway.s3.notification;
 
-import java.io.ByteArrayOutputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.protocol.document.S3Event;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
+import ninebark.metadata.ETag;
 import ninebark.metadata.Requester;
+import ninebark.metadata.Retention;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.Versioning;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * The messages of S3 about events, with the fields {@code EventName} and {@code Key} that MinIO
- * adds to them.
+ * adds to them. They are joined from texts, which takes a fraction of a generator's time for each
+ * upload. All values that a user can choose pass {@link #quoted}.
  */
 public final class EventRecord {
-  private static final JsonMapper JSON = new JsonMapper();
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
-
   /** Principal and address of changes by the store itself. */
   private static final String SERVICE = "s3.amazonaws.com";
 
@@ -34,40 +32,21 @@ public final class EventRecord {
   private static final String MISSED = "ninebark:EventsMissed";
 
   private static final HexFormat UPPER_HEX = HexFormat.of().withUpperCase();
-  private static final int USUAL_BYTES = 1024;
 
   private EventRecord() {}
-
-  private interface Content {
-    void write(JsonGenerator to);
-  }
-
-  private static ByteArrayOutputStream object(Content content) {
-    var bytes = new ByteArrayOutputStream(USUAL_BYTES);
-    try (var to = JSON.createGenerator(bytes)) {
-      to.writeStartObject();
-      content.write(to);
-      to.writeEndObject();
-    }
-    return bytes;
-  }
 
   /** A change with the rule that selects it. */
   record Selected(NotificationDocument.Rule rule, Change change) {}
 
   static byte[] of(Bucket bucket, NotificationDocument.Rule rule, Change change) {
-    return object(to -> write(to, bucket, rule, change, "")).toByteArray();
+    return bytes("{" + fields(bucket, rule, change, "") + "}");
   }
 
   /** Returns a message with several records, which S3's format allows but S3 does not send. */
   static byte[] of(Bucket bucket, List<Selected> changes) {
-    return object(
-            to -> {
-              to.writeArrayPropertyStart("Records");
-              changes.forEach(each -> writeRecord(to, bucket, each.rule(), each.change(), ""));
-              to.writeEndArray();
-            })
-        .toByteArray();
+    var message = new StringJoiner(",", "{\"Records\":[", "]}");
+    changes.forEach(each -> message.add(record(bucket, each.rule(), each.change(), "")));
+    return bytes(message.toString());
   }
 
   /**
@@ -77,151 +56,110 @@ public final class EventRecord {
    */
   static byte[] line(
       Bucket bucket, NotificationDocument.Rule rule, Change change, String position) {
-    return line(to -> write(to, bucket, rule, change, "s3:"), position);
+    return line(fields(bucket, rule, change, "s3:"), position);
   }
 
   /** Returns a line about changes that are no longer kept. */
   static byte[] missedLine(String position) {
-    return line(
-        to -> {
-          to.writeStringProperty("Event", MISSED);
-          to.writeArrayPropertyStart("Records").writeEndArray();
-        },
-        position);
+    return line("\"Event\":" + quoted(MISSED) + ",\"Records\":[]", position);
   }
 
   /** Returns a line without records, which MinIO's clients ignore. */
   static byte[] idleLine(String position) {
-    return line(to -> to.writeArrayPropertyStart("Records").writeEndArray(), position);
+    return line("\"Records\":[]", position);
   }
 
-  private static byte[] line(Content content, String position) {
-    var line =
-        object(
-            to -> {
-              content.write(to);
-              to.writeStringProperty("Position", position);
-            });
-    line.write('\n');
-    return line.toByteArray();
+  private static byte[] line(String fields, String position) {
+    return bytes("{" + fields + ",\"Position\":" + quoted(position) + "}\n");
   }
 
-  private static void write(
-      JsonGenerator to,
-      Bucket bucket,
-      NotificationDocument.Rule rule,
-      Change change,
-      String scheme) {
-    var event = S3Event.of(change.kind()).orElseThrow().label();
-    to.writeStringProperty("EventName", "s3:" + event);
-    to.writeStringProperty("Key", bucket.name().value() + "/" + change.key().value());
-    to.writeArrayPropertyStart("Records");
-    writeRecord(to, bucket, rule, change, scheme);
-    to.writeEndArray();
+  private static String fields(
+      Bucket bucket, NotificationDocument.Rule rule, Change change, String scheme) {
+    return ("\"EventName\":\"s3:" + eventOf(change))
+        + ("\",\"Key\":" + quoted(bucket.name().value() + "/" + change.key().value()))
+        + (",\"Records\":[" + record(bucket, rule, change, scheme) + "]");
   }
 
-  private static void writeRecord(
-      JsonGenerator to,
-      Bucket bucket,
-      NotificationDocument.Rule rule,
-      Change change,
-      String scheme) {
-    var event = S3Event.of(change.kind()).orElseThrow().label();
-    to.writeStartObject();
-    // S3 increases the version for events with fields that others lack.
-    to.writeStringProperty("eventVersion", change.detail().isPresent() ? "2.3" : "2.1");
-    to.writeStringProperty("eventSource", "aws:s3");
-    to.writeStringProperty("awsRegion", bucket.region());
-    to.writeStringProperty("eventTime", TIME.format(change.time()));
-    to.writeStringProperty("eventName", scheme + event);
+  private static String eventOf(Change change) {
+    return S3Event.of(change.kind()).orElseThrow().label();
+  }
+
+  private static String record(
+      Bucket bucket, NotificationDocument.Rule rule, Change change, String scheme) {
     var requester = change.requester();
-    to.writeObjectPropertyStart("userIdentity");
-    to.writeStringProperty("principalId", requester.map(Requester::principal).orElse(SERVICE));
-    to.writeEndObject().writeObjectPropertyStart("requestParameters");
-    to.writeStringProperty("sourceIPAddress", requester.map(Requester::address).orElse(SERVICE));
-    to.writeEndObject().writeObjectPropertyStart("responseElements");
-    to.writeStringProperty("x-amz-request-id", requester.map(Requester::requestId).orElse(""));
-    to.writeEndObject().writeObjectPropertyStart("s3");
-    to.writeStringProperty("s3SchemaVersion", "1.0");
-    to.writeStringProperty("configurationId", rule.id());
-    to.writeObjectPropertyStart("bucket").writeStringProperty("name", bucket.name().value());
-    to.writeObjectPropertyStart("ownerIdentity");
-    to.writeStringProperty("principalId", bucket.owner().value()).writeEndObject();
-    to.writeStringProperty("arn", "arn:aws:s3:::" + bucket.name().value()).writeEndObject();
-    writeObject(to, bucket, change);
-    if (change.detail().orElse(null) instanceof Change.Detail.Annotation annotation) {
-      write(to, annotation);
-    }
-    to.writeEndObject();
-    change.detail().ifPresent(detail -> write(to, change.kind(), detail));
-    to.writeEndObject();
+    var principal = quoted(requester.map(Requester::principal).orElse(SERVICE));
+    var address = quoted(requester.map(Requester::address).orElse(SERVICE));
+    var requestId = quoted(requester.map(Requester::requestId).orElse(""));
+    var name = bucket.name().value();
+    // S3 increases the version for events with fields that others lack.
+    return ("{\"eventVersion\":" + (change.detail().isPresent() ? "\"2.3\"" : "\"2.1\""))
+        + (",\"eventSource\":\"aws:s3\",\"awsRegion\":" + quoted(bucket.region()))
+        + (",\"eventTime\":" + quoted(change.time()))
+        + (",\"eventName\":\"" + scheme + eventOf(change))
+        + ("\",\"userIdentity\":{\"principalId\":" + principal)
+        + ("},\"requestParameters\":{\"sourceIPAddress\":" + address)
+        + ("},\"responseElements\":{\"x-amz-request-id\":" + requestId)
+        + ("},\"s3\":{\"s3SchemaVersion\":\"1.0\",\"configurationId\":" + quoted(rule.id()))
+        + (",\"bucket\":{\"name\":" + quoted(name))
+        + (",\"ownerIdentity\":{\"principalId\":" + quoted(bucket.owner().value()))
+        + ("},\"arn\":" + quoted("arn:aws:s3:::" + name))
+        + ("},\"object\":" + object(bucket, change) + annotation(change))
+        + ("}" + change.detail().map(detail -> detail(change.kind(), detail)).orElse("") + "}");
   }
 
-  private static void writeObject(JsonGenerator to, Bucket bucket, Change change) {
-    to.writeObjectPropertyStart("object");
+  private static String object(Bucket bucket, Change change) {
     // As S3 encodes it: unquote_plus of Python and decodeURIComponent read it.
-    to.writeStringProperty(
-        "key", URLEncoder.encode(change.key().value(), StandardCharsets.UTF_8).replace("%2F", "/"));
-    if (change.etag().isPresent()) {
-      to.writeNumberProperty("size", change.length());
-      to.writeStringProperty("eTag", change.etag().get().value());
-    }
-    if (bucket.versioning() != Versioning.OFF || !change.version().equals(VersionId.NULL)) {
-      to.writeStringProperty("versionId", change.version().text());
-    }
-    to.writeStringProperty("sequencer", sequencer(change.sequence())).writeEndObject();
+    var key = URLEncoder.encode(change.key().value(), StandardCharsets.UTF_8).replace("%2F", "/");
+    boolean hasVersion =
+        bucket.versioning() != Versioning.OFF || !change.version().equals(VersionId.NULL);
+    return ("{\"key\":" + quoted(key) + content(change.length(), change.etag()))
+        + (hasVersion ? ",\"versionId\":" + quoted(change.version().text()) : "")
+        + (",\"sequencer\":\"" + sequencer(change.sequence()) + "\"}");
   }
 
-  private static void write(JsonGenerator to, Change.Detail.Annotation annotation) {
-    to.writeArrayPropertyStart("objectAnnotation").writeStartObject();
-    to.writeStringProperty("name", annotation.name());
-    if (annotation.etag().isPresent()) {
-      to.writeNumberProperty("size", annotation.length());
-      to.writeStringProperty("eTag", annotation.etag().get().value());
-    }
-    to.writeEndObject().writeEndArray();
+  private static String content(long length, Optional<ETag> etag) {
+    return etag.isEmpty() ? "" : ",\"size\":" + length + ",\"eTag\":" + quoted(etag.get().value());
   }
 
-  /** Writes the fields that S3 adds to the records of some events. */
-  private static void write(JsonGenerator to, Change.Kind kind, Change.Detail detail) {
-    switch (detail) {
-      case Change.Detail.Annotation _ -> {}
-      case Change.Detail.Restored(var storageClass, _, var expires) -> {
-        if (kind == Change.Kind.FINISH_RESTORE) {
-          to.writeObjectPropertyStart("glacierEventData");
-          to.writeObjectPropertyStart("restoreEventData");
-          to.writeStringProperty("lifecycleRestorationExpiryTime", TIME.format(expires));
-          to.writeStringProperty("lifecycleRestoreStorageClass", storageClass);
-          to.writeEndObject().writeEndObject();
-        }
-      }
-      case Change.Detail.Moved(var storageClass) -> {
-        to.writeObjectPropertyStart("lifecycleEventData");
-        to.writeObjectPropertyStart("transitionEventData");
-        to.writeStringProperty("destinationStorageClass", storageClass);
-        to.writeEndObject().writeEndObject();
-      }
-      case Change.Detail.Archived(var tier) -> {
-        to.writeObjectPropertyStart("intelligentTieringEventData");
-        to.writeStringProperty("destinationAccessTier", tier.name()).writeEndObject();
-      }
-      case Change.Detail.Retained(var retention) -> {
-        to.writeObjectPropertyStart("objectRetentionEventData");
-        if (retention.isPresent()) {
-          to.writeStringProperty("mode", retention.get().mode().name());
-          to.writeStringProperty("retainUntilDate", TIME.format(retention.get().until()));
-        }
-        to.writeEndObject();
-      }
-      case Change.Detail.NotReplicated(var rule, var target, var written, var reason) -> {
-        to.writeObjectPropertyStart("replicationEventData");
-        to.writeStringProperty("replicationRuleId", rule);
-        to.writeStringProperty("destinationBucket", target);
-        to.writeStringProperty("s3Operation", "OBJECT_PUT");
-        to.writeStringProperty("requestTime", TIME.format(written));
-        to.writeStringProperty("failureReason", reason).writeEndObject();
-      }
-    }
+  private static String annotation(Change change) {
+    return change.detail().orElse(null)
+            instanceof Change.Detail.Annotation(var name, long length, var etag)
+        ? ",\"objectAnnotation\":[{\"name\":" + quoted(name) + content(length, etag) + "}]"
+        : "";
+  }
+
+  /** Returns the fields that S3 adds to the records of some events. */
+  private static String detail(Change.Kind kind, Change.Detail detail) {
+    return switch (detail) {
+      case Change.Detail.Restored(var storageClass, _, var expires)
+          when kind == Change.Kind.FINISH_RESTORE ->
+          """
+          ,"glacierEventData":{"restoreEventData":{"lifecycleRestorationExpiryTime":%s,\
+          "lifecycleRestoreStorageClass":%s}}\
+          """
+              .formatted(quoted(expires), quoted(storageClass));
+      case Change.Detail.Annotation _, Change.Detail.Restored _ -> "";
+      case Change.Detail.Moved(var storageClass) ->
+          ",\"lifecycleEventData\":{\"transitionEventData\":{\"destinationStorageClass\":%s}}"
+              .formatted(quoted(storageClass));
+      case Change.Detail.Archived(var tier) ->
+          ",\"intelligentTieringEventData\":{\"destinationAccessTier\":%s}"
+              .formatted(quoted(tier.name()));
+      case Change.Detail.Retained(var retention) ->
+          ",\"objectRetentionEventData\":{%s}"
+              .formatted(retention.map(EventRecord::retention).orElse(""));
+      case Change.Detail.NotReplicated(var rule, var target, var written, var reason) ->
+          """
+          ,"replicationEventData":{"replicationRuleId":%s,"destinationBucket":%s,\
+          "s3Operation":"OBJECT_PUT","requestTime":%s,"failureReason":%s}\
+          """
+              .formatted(quoted(rule), quoted(target), quoted(written), quoted(reason));
+    };
+  }
+
+  private static String retention(Retention retention) {
+    return "\"mode\":%s,\"retainUntilDate\":%s"
+        .formatted(quoted(retention.mode().name()), quoted(retention.until()));
   }
 
   /**
@@ -230,16 +168,12 @@ public final class EventRecord {
    * @param next number of the first change after them
    */
   static byte[] gap(String bucket, long next, long count, Instant now) {
-    return object(
-            to -> {
-              to.writeStringProperty("Service", "Ninebark");
-              to.writeStringProperty("Event", MISSED);
-              to.writeStringProperty("Time", TIME.format(now));
-              to.writeStringProperty("Bucket", bucket);
-              to.writeNumberProperty("Count", count);
-              to.writeStringProperty("NextSequencer", sequencer(next));
-            })
-        .toByteArray();
+    return bytes(
+        """
+        {"Service":"Ninebark","Event":%s,"Time":%s,"Bucket":%s,"Count":%s,"NextSequencer":%s}\
+        """
+            .formatted(
+                quoted(MISSED), quoted(now), quoted(bucket), count, quoted(sequencer(next))));
   }
 
   private static String sequencer(long sequence) {
@@ -248,14 +182,28 @@ public final class EventRecord {
 
   /** Returns the message that S3 sends when a configuration is set. */
   public static byte[] test(String bucket, String requestId, Instant now) {
-    return object(
-            to -> {
-              to.writeStringProperty("Service", "Amazon S3");
-              to.writeStringProperty("Event", "s3:TestEvent");
-              to.writeStringProperty("Time", TIME.format(now));
-              to.writeStringProperty("Bucket", bucket);
-              to.writeStringProperty("RequestId", requestId);
-            })
-        .toByteArray();
+    return bytes(
+        """
+        {"Service":"Amazon S3","Event":"s3:TestEvent","Time":%s,"Bucket":%s,"RequestId":%s}\
+        """
+            .formatted(quoted(now), quoted(bucket), quoted(requestId)));
+  }
+
+  private static String quoted(Instant time) {
+    return '"' + HttpDates.xmlMillis(time) + '"';
+  }
+
+  private static String quoted(String text) {
+    for (int at = 0; at < text.length(); at++) {
+      char each = text.charAt(at);
+      if (each < ' ' || each == '"' || each == '\\') {
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
+      }
+    }
+    return '"' + text + '"';
+  }
+
+  private static byte[] bytes(String message) {
+    return message.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -122,11 +122,11 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
                   new Message(
                       // The same for each attempt. The time distinguishes changes after a recovery,
                       // and the key those of several partitions.
-                      "%s-%x-%x"
-                          .formatted(
-                              id(change.sequence()),
-                              change.time().toEpochMilli(),
-                              change.key().value().hashCode()),
+                      String.join(
+                          "-",
+                          id(change.sequence()),
+                          Long.toHexString(change.time().toEpochMilli()),
+                          Integer.toHexString(change.key().value().hashCode())),
                       change.key().value(),
                       EventRecord.of(bucket, rule, change)));
     }
