@@ -60,9 +60,6 @@ public final class BucketBackup implements Consumer {
           "XMinioObjectExistsAsDirectory",
           "XMinioParentIsObject");
 
-  /** Objects up to this size are read into memory, which saves a request. */
-  private static final int MAX_BUFFERED_BYTES = 1 << 20;
-
   private final Index index;
   private final Bucket bucket;
   private final String arn;
@@ -282,7 +279,7 @@ public final class BucketBackup implements Consumer {
         .flatMap(Rule::storageClass)
         .ifPresent(name -> storageClass.add("x-amz-storage-class", name));
     try {
-      if (version.bytes() <= MAX_BUFFERED_BYTES) {
+      if (version.bytes() <= VersionCopier.MAX_BUFFERED_BYTES) {
         var object = read("GET", version, BodyHandlers.ofByteArray());
         throttle.await(object.body().length);
         write(

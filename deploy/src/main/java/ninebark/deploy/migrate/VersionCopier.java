@@ -25,8 +25,11 @@ import ninebark.gateway.s3.parameter.ImportHeaders;
 
 /** Copies single versions with their metadata, tags and locks to another store. Threads: safe. */
 public final class VersionCopier {
-  /** Objects up to this size are read into memory, which saves time. */
-  private static final int MAX_BUFFERED_BYTES = 1 << 20;
+  /**
+   * Objects up to this size are read into memory, which saves a request. The JDK's client holds
+   * each of them up to four times, and keeps the first ones of a connection until that is closed.
+   */
+  public static final int MAX_BUFFERED_BYTES = 64 << 10;
 
   /** The most bytes of one PUT request. */
   private static final long MAX_PUT_BYTES = 5L << 30;

@@ -60,11 +60,8 @@ final class BucketReplica implements Consumer {
   /** Memory for a request with several versions. */
   private static final int ARCHIVE_KIB = 4 << 10;
 
-  /** Largest part of an object that is in memory while it is copied. */
-  private static final int MAX_OBJECT_KIB = 1 << 10;
-
-  /** Memory for a request without its body. */
-  private static final int REQUEST_KIB = 64;
+  /** Memory for the copy of one version, of any size: buffers of two connections, and its bytes. */
+  private static final int COPY_KIB = 64 + 4 * (VersionCopier.MAX_BUFFERED_BYTES >> 10);
 
   private static final String STANDARD = "STANDARD";
   private static final int FORBIDDEN = 403;
@@ -476,12 +473,11 @@ final class BucketReplica implements Consumer {
   /** Copies a version as soon as there is memory for it. */
   private void copyWithin(ListedVersion version, Headers more)
       throws IOException, InterruptedException {
-    int kib = REQUEST_KIB + (int) Math.min(version.bytes() >> 10, MAX_OBJECT_KIB);
-    memory.acquire(kib);
+    memory.acquire(COPY_KIB);
     try {
       copier.copy(source, version, more);
     } finally {
-      memory.release(kib);
+      memory.release(COPY_KIB);
     }
   }
 

@@ -54,8 +54,8 @@ public final class Replication implements Consumers {
   /** The same for a distant store, where each copy mostly waits. */
   private static final int MAX_PARALLEL = 64;
 
-  /** Memory for versions that are being sent to one place. */
-  private static final int MEMORY_KIB = 64 << 10;
+  /** Memory for versions that are being sent to one place. The smallest heap has 128 MiB. */
+  private static final int MEMORY_KIB = 24 << 10;
 
   /** Few, because changes that were not copied are sent again anyway, and the status says so. */
   private static final int ATTEMPTS = 2;

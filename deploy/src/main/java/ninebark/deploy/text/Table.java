@@ -7,9 +7,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 
 /** A table of text. Columns of numbers are aligned to the right, all others to the left. */
 public final class Table {
+  private static final Pattern ADDRESS = Pattern.compile("\\d+\\.\\d+\\.\\d+\\.\\d+");
+
   private final List<List<String>> rows = new ArrayList<>();
 
   public Table(String... header) {
@@ -55,6 +58,8 @@ public final class Table {
   }
 
   private static boolean isNumber(String cell) {
-    return cell.isEmpty() || cell.equals("-") || Character.isDigit(cell.charAt(0));
+    return cell.isEmpty()
+        || cell.equals("-")
+        || (Character.isDigit(cell.charAt(0)) && !ADDRESS.matcher(cell).lookingAt());
   }
 }

@@ -3,6 +3,7 @@ package ninebark.deploy.replicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,8 +12,11 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.migrate.Throttle;
 import ninebark.deploy.s3.S3Client;
@@ -72,23 +76,63 @@ class BucketReplicaTest {
     exchange.close();
   }
 
+  private VersionId put(int length) {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var content = new Content.Inline(new byte[length]);
+    var object =
+        new NewObject(new ETag("e"), length, "STANDARD", OWNER, List.of(), List.of(), content);
+    var put = new Command.PutObject(bucket.id(), KEY, object, Precondition.NONE);
+    return ((Reply.PutObject.Stored) index.submit(put)).version().orElseThrow();
+  }
+
   /** Another process may have copied the deletion before. */
   @Test
   void a_copy_that_arrives_after_the_deletion_of_its_version_is_deleted() throws Exception {
-    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
-    var object =
-        new NewObject(
-            new ETag("e"),
-            1,
-            "STANDARD",
-            OWNER,
-            List.of(),
-            List.of(),
-            new Content.Inline(new byte[1]));
-    var put = new Command.PutObject(bucket.id(), KEY, object, Precondition.NONE);
-    var version = ((Reply.PutObject.Stored) index.submit(put)).version().orElseThrow();
+    var version = put(1);
+
+    copy(version, exchange -> serve(exchange, version));
+
+    assertThat(requests).last().isEqualTo("DELETE /copy/k?versionId=" + version.text());
+  }
+
+  /** Otherwise the many copies to a distant site would need more memory than a server has. */
+  @Test
+  void an_object_is_sent_while_it_is_read_unless_it_is_small() throws Exception {
+    int half = 100_000;
+    var hasArrived =
+        new CompletableFuture<Boolean>().completeOnTimeout(false, 20, TimeUnit.SECONDS);
+
+    copy(
+        put(2 * half),
+        exchange -> {
+          try (exchange) {
+            if (exchange.getRequestMethod().equals("GET")) {
+              exchange
+                  .getResponseHeaders()
+                  .add("content-range", "bytes 0-%d/%d".formatted(2 * half - 1, 2 * half));
+              exchange.sendResponseHeaders(
+                  exchange.getRequestHeaders().containsKey("range") ? 206 : 200, 2 * half);
+              exchange.getResponseBody().write(new byte[half]);
+              exchange.getResponseBody().flush();
+              var _ = hasArrived.join();
+              exchange.getResponseBody().write(new byte[half]);
+            } else {
+              if (exchange.getRequestBody().read() >= 0) {
+                hasArrived.complete(true);
+              }
+              exchange.getRequestBody().readAllBytes();
+              exchange.sendResponseHeaders(200, -1);
+            }
+          }
+        });
+
+    assertThat(hasArrived).isCompletedWithValue(true);
+  }
+
+  private void copy(VersionId version, HttpHandler stores) throws Exception {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/", exchange -> serve(exchange, version));
+    server.createContext("/", stores);
+    server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.start();
     var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     var target =
@@ -134,6 +178,5 @@ class BucketReplicaTest {
     } finally {
       server.stop(0);
     }
-    assertThat(requests).last().isEqualTo("DELETE /copy/k?versionId=" + version.text());
   }
 }
