@@ -332,7 +332,7 @@ public final class Store implements AutoCloseable {
               audit,
               meters);
       resources.add(() -> gateway.close(drainTimeout));
-      var copies = replication(cipher);
+      var copies = replication(cipher, traffic);
       var replication = new ChangeSender("replication", copies, index, clock, meters);
       gateway.feeds().add(replication);
       gateway
@@ -670,10 +670,11 @@ public final class Store implements AutoCloseable {
         rootKey.file().toAbsolutePath().normalize());
   }
 
-  private Replication replication(DataCipher cipher) throws IOException {
+  private Replication replication(DataCipher cipher, ClientTraffic traffic) throws IOException {
     var own = new S3Client(LocalServer.url(gateway.address()), localKey, Optional.empty());
     var settings = new SettingsBackup(data.cluster(), own, gateway.identities()::epoch);
-    var copies = new Replication(index, gateway.replicationTargets(), own, settings, cipher);
+    var copies =
+        new Replication(index, gateway.replicationTargets(), own, settings, cipher, traffic);
     gateway.replicationTargets().setTest(copies::test);
     return copies;
   }

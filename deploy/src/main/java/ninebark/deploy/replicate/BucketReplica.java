@@ -1,5 +1,6 @@
 package ninebark.deploy.replicate;
 
+import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Instant;
@@ -78,6 +79,11 @@ final class BucketReplica implements Consumer {
   /** Time in which no other process takes over and copies a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
 
+  /** Pause after copies that yield to clients, as a multiple of the time that they took. */
+  private static final int REST_FACTOR = 2;
+
+  private static final long MAX_REST_NANOS = 200_000_000;
+
   private final Index index;
   private final Bucket bucket;
   private final String arn;
@@ -145,11 +151,21 @@ final class BucketReplica implements Consumer {
   /** A near store is busy with two groups, and more would take time from its clients. */
   @Override
   public int groupCount() {
-    return Math.clamp(parallelCount / 4, 2, 8);
+    return Math.clamp(Math.ceilDiv(parallelCount, 4), 1, 8);
   }
 
   @Override
   public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
+    long began = System.nanoTime();
+    int copied = copyChanges(changes);
+    if (parallelCount == 1) {
+      // See CatchUp. Even one copy at a time is much for a machine with two processors.
+      TimeUnit.NANOSECONDS.sleep(Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
+    }
+    return copied;
+  }
+
+  private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
     if (changes.size() == 1 && batchCount(changes.getFirst()) == 1) {
       return receive(changes.getFirst()) ? 1 : 0;
     }

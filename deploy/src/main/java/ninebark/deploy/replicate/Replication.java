@@ -38,6 +38,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.background.ClientTraffic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,6 +92,7 @@ public final class Replication implements Consumers {
   private final SettingsBackup settings;
   private final CopiedSettings copiedSettings;
   private final DataCipher cipher;
+  private final CatchUp catchUp;
 
   /** A client of another store. */
   private final class Connection implements AutoCloseable {
@@ -133,13 +135,20 @@ public final class Replication implements Consumers {
    * @param own reads the objects of this store
    * @param settings writes users and settings to backups
    * @param cipher decrypts small objects, and encrypts backups
+   * @param traffic counts all requests to this process
    */
   public Replication(
       Index index,
       ReplicationTargets targets,
       S3Client own,
       SettingsBackup settings,
-      DataCipher cipher) {
+      DataCipher cipher,
+      ClientTraffic traffic) {
+    this.catchUp =
+        new CatchUp(
+            () -> traffic.requestCount() - own.responseCount(),
+            System::nanoTime,
+            Runtime.getRuntime().availableProcessors());
     this.index = index;
     this.targets = targets;
     this.own = own;
@@ -276,7 +285,7 @@ public final class Replication implements Consumers {
                 connection.client.actingFor(bucket.owner()),
                 cipher,
                 targets.progress().of(bucket.id(), name),
-                connection.parallelCount,
+                catchUp.parallelCount(feed, name, connection.parallelCount),
                 memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
                 connection.throttle);
         case Form.Backup form ->

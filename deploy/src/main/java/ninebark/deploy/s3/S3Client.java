@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -71,7 +72,7 @@ public final class S3Client implements AutoCloseable {
     /** Signs for the region of the store. */
     volatile Signer signer;
 
-    volatile boolean hasResponded;
+    final LongAdder responses = new LongAdder();
 
     Learned(Signer signer) {
       this.signer = signer;
@@ -236,6 +237,11 @@ public final class S3Client implements AutoCloseable {
     }
   }
 
+  /** Returns the number of responses so far, errors included. */
+  public long responseCount() {
+    return learned.responses.sum();
+  }
+
   /** Sends a request without a body. */
   public <T> Response<T> send(String method, String target, Headers headers, BodyHandler<T> handler)
       throws IOException, InterruptedException {
@@ -273,7 +279,7 @@ public final class S3Client implements AutoCloseable {
       var content = body.get();
       try {
         var response = sendOnce(method, target, headers, bodyHash, content, handler);
-        learned.hasResponded = true;
+        learned.responses.increment();
         switch (response.body()) {
           case Body.Success<T>(var value) -> {
             return new Response<>(response.headers(), value);
@@ -297,7 +303,7 @@ public final class S3Client implements AutoCloseable {
           streamed.close();
         }
       }
-      if (!learned.hasResponded || attempt == attempts) {
+      if (responseCount() == 0 || attempt == attempts) {
         throw failure;
       }
       Thread.sleep(delay);

@@ -34,6 +34,10 @@ public final class ClientTraffic implements LongSupplier {
     requests.increment();
   }
 
+  public long requestCount() {
+    return requests.sum();
+  }
+
   public long readBytes() {
     return readBytes.sum();
   }
