@@ -1,6 +1,5 @@
 package ninebark.deploy.replicate;
 
-import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Instant;
@@ -9,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.deploy.migrate.Differences;
 import ninebark.deploy.migrate.SourceBucket;
@@ -160,7 +160,8 @@ final class BucketReplica implements Consumer {
     int copied = copyChanges(changes);
     if (parallelCount == 1) {
       // See CatchUp. Even one copy at a time is much for a machine with two processors.
-      TimeUnit.NANOSECONDS.sleep(Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
+      TimeUnit.NANOSECONDS.sleep(
+          Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
     }
     return copied;
   }

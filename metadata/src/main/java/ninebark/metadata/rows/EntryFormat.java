@@ -26,7 +26,7 @@ import ninebark.metadata.Command;
  * </pre>
  *
  * Raft's own CRC-32C misses one of four thousand million damaged entries; this digest misses none.
- * It need not be a cryptographic one, because whoever can change an entry can change its digest.
+ * It need not be a cryptographic one: an attacker who can change an entry can change its digest.
  */
 public final class EntryFormat {
   private static final int MAGIC = 0x4e424945;
