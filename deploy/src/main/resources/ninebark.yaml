@@ -232,7 +232,7 @@ cluster:
   # Gateway and index replica: all storage nodes, [{name: node-1, address: "10.0.0.1:9100"}]. Later ones join with
   # 'ninebark node add'.
   nodes: []
-  # Gateway and index replica: all index replicas, 1, 3 or 5: [{name: index-1, address: "10.0.0.1:9200", az: az-1}]. With
+  # Gateway and index replica: all index replicas, 1, 3, 5 to 15: [{name: index-1, address: "10.0.0.1:9200", az: az-1}]. With
   # none, the only gateway holds the index.
   index-replicas: []
   # Index replica: true for a new one that joins an existing index with 'ninebark index add'.

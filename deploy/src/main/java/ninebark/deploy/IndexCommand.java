@@ -4,16 +4,17 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
 import ninebark.deploy.admin.CommandGroup;
 import ninebark.deploy.config.ConfigException;
 import ninebark.deploy.config.ConfigFile;
 import ninebark.deploy.config.ReplicaConfig;
+import ninebark.deploy.partitions.PartitionBalancer;
 import ninebark.deploy.partitions.PartitionList;
 import ninebark.deploy.partitions.PartitionSplit;
 import ninebark.deploy.partitions.SplitObstacles;
@@ -23,7 +24,9 @@ import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.PartitionedIndex;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -39,10 +42,15 @@ import picocli.CommandLine.Parameters;
       "Start a new replica first, with an empty data folder, cluster.index-joins: true and itself",
       "in cluster.index-replicas. Then 'add' or 'move' makes it a voter. Use each name only once:",
       "a replica that lost its folder needs a new one. Afterwards, list the replicas in the",
-      "configuration of all gateways and replicas; they need no restart for it."
+      "configuration of all gateways and replicas; they need no restart for it.",
+      "",
+      "With up to five replicas, each has all partitions. With more (at most 15), each partition but",
+      "the first one is on three of them, in different AZs. Partitions move by themselves."
     },
     synopsisSubcommandLabel = "COMMAND")
 final class IndexCommand extends CommandGroup {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
   static final class ClusterOption {
     @Option(
         names = "--config",
@@ -105,17 +113,17 @@ final class IndexCommand extends CommandGroup {
 
   @Command(name = "add", description = "Make a new replica a voting member.")
   void add(@CommandLine.Mixin ClusterOption cluster, @CommandLine.Mixin NewReplica added)
-      throws IOException, ConfigException {
+      throws IOException, ConfigException, InterruptedException {
     var peer = added.replica().peer();
-    change(cluster, members -> members.add(peer), ids -> ids.contains(peer.id()));
+    change(cluster, List.of(peer), members -> members.add(peer), ids -> ids.contains(peer.id()));
   }
 
   @Command(name = "remove", description = "Remove a replica, which may be offline.")
   void remove(
       @CommandLine.Mixin ClusterOption cluster,
       @Parameters(paramLabel = "NAME", description = "The replica to remove.") String removed)
-      throws IOException, ConfigException {
-    change(cluster, members -> members.remove(removed), ids -> !ids.contains(removed));
+      throws IOException, ConfigException, InterruptedException {
+    change(cluster, List.of(), members -> members.remove(removed), ids -> !ids.contains(removed));
   }
 
   @Command(name = "move", description = "Replace a replica by a new one.")
@@ -128,10 +136,11 @@ final class IndexCommand extends CommandGroup {
               description = "The replica to remove; it may be offline.")
           String removed,
       @CommandLine.Mixin NewReplica added)
-      throws IOException, ConfigException {
+      throws IOException, ConfigException, InterruptedException {
     var peer = added.replica().peer();
     change(
         cluster,
+        List.of(peer),
         members -> members.replace(removed, peer),
         ids -> ids.contains(peer.id()) && !ids.contains(removed));
   }
@@ -141,31 +150,33 @@ final class IndexCommand extends CommandGroup {
   }
 
   /**
-   * Changes the replicas of all partitions. If that was interrupted, the same command changes those
-   * that are left.
+   * Changes the servers of the index, and waits until the partitions are spread over them. If that
+   * was interrupted, the same command or the background leader moves those that are left.
    */
-  private void change(ClusterOption cluster, Change change, Predicate<List<String>> isDone)
-      throws IOException, ConfigException {
+  private void change(
+      ClusterOption cluster, List<IndexPeer> added, Change change, Predicate<List<String>> isDone)
+      throws IOException, ConfigException, InterruptedException {
     var replicas = cluster.replicas();
-    var groups = new ArrayList<UUID>();
-    groups.add(replicas.group().id());
-    try (var index = cluster.index()) {
-      for (var partition : index.partitions()) {
-        partition
-            .query(new Query.ReadPartitionBounds())
-            .own()
-            .ifPresent(own -> groups.add(own.group()));
+    var known = new ArrayList<>(new IndexGroup(replicas.group().id(), added).replicas());
+    known.addAll(replicas.group().replicas());
+    try (var index = cluster.index();
+        var members = replicas.members()) {
+      var ids = members.list().stream().map(IndexMembers.Member::id).toList();
+      if (index.partitions().size() == 1 || !isDone.test(ids)) {
+        change.of(members);
       }
-    }
-    for (var group : groups) {
-      try (var members = replicas.members(group)) {
-        var ids = members.list().stream().map(IndexMembers.Member::id).toList();
-        if (groups.size() == 1 || !isDone.test(ids)) {
-          change.of(members);
+      var balancer = new PartitionBalancer(index, known, replicas::members);
+      while (true) {
+        var rows = cluster.partitions(index).partitions();
+        var moved = balancer.moveReplica(rows);
+        if (moved.isEmpty() && PartitionBalancer.isSettled(rows)) {
+          break;
         }
+        moved.ifPresent(this::report);
+        Thread.sleep(POLL_INTERVAL);
       }
+      print(members);
     }
-    list(cluster);
   }
 
   @Command(
@@ -200,14 +211,18 @@ final class IndexCommand extends CommandGroup {
                       + " are behind it.")
           String at)
       throws IOException, ConfigException {
-    try (var index = cluster.index();
-        var members = cluster.connect()) {
+    var replicas = cluster.replicas();
+    try (var index = cluster.index()) {
       var obstacle = SplitObstacles.find(index);
       if (obstacle.isPresent()) {
         throw new IOException("the index is not split: " + obstacle.get());
       }
       var from = at == null ? middle(index) : position(index, at);
-      var created = PartitionSplit.at(from, index, cluster.replicas().group(), members);
+      var created =
+          PartitionSplit.at(
+              from,
+              index,
+              new PartitionBalancer(index, replicas.group().replicas(), replicas::members));
       report(
           "partition %d has the keys from %s on"
               .formatted(created.number(), PartitionList.name(index, created.from())));

@@ -274,10 +274,11 @@ public sealed interface Command<R extends Reply> {
 
   /**
    * Splits this partition. From this log entry on, a new one has the keys from this position on,
-   * and each replica creates a replica of it.
+   * and its replicas create theirs from the rows that they have.
    *
    * @param group id of the new Raft group; a repeated command with the same one changes nothing
-   * @param replicas the replicas of this partition
+   * @param replicas those of the new partition, if the first one is split, which all servers have.
+   *     Any other partition passes on its own
    * @param number {@link Partition#number} of the new partition, which only the first one can
    *     assign: see {@link AssignPartitionNumber}. 0 until then
    */
@@ -289,6 +290,22 @@ public sealed interface Command<R extends Reply> {
 
     public SplitPartition(KeyPosition from, UUID group, List<Partition.Replica> replicas) {
       this(from, group, replicas, 0);
+    }
+  }
+
+  /**
+   * Says which servers should have a replica of a partition. Its leader then changes the members of
+   * its group. Without effect if the partition has other replicas by now, is gone, or would have
+   * none.
+   *
+   * @param partition as it was read
+   * @param replicas may differ from the members of its group by one that joins and one that leaves,
+   *     so that a split always finds a majority with the rows
+   */
+  record PlacePartition(Partition partition, List<Partition.Replica> replicas)
+      implements Root<Reply.Done> {
+    public PlacePartition {
+      replicas = List.copyOf(replicas);
     }
   }
 

@@ -2,6 +2,7 @@ package ninebark.metadata;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Checks the files of an index replica while it is in use.
@@ -17,6 +18,12 @@ public interface IndexInspector {
   record Inspection(long bytesRead, List<String> damage) {
     public Inspection {
       damage = List.copyOf(damage);
+    }
+
+    public Inspection plus(Inspection other) {
+      return new Inspection(
+          bytesRead + other.bytesRead,
+          Stream.concat(damage.stream(), other.damage.stream()).toList());
     }
   }
 

@@ -1,11 +1,11 @@
 package ninebark.metadata;
 
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Size and load of a partition, as its leader estimates them.
  *
- * @param leader id of the replica that leads
  * @param keys number of objects and other versions
  * @param bytes size of all its rows
  * @param requestsPerMinute queries and commands
@@ -15,13 +15,41 @@ import java.util.Optional;
  *     if it can
  */
 public record PartitionUse(
-    String leader,
+    Members members,
     long keys,
     long bytes,
     long requestsPerMinute,
     Optional<HotKey> hottest,
     boolean isTrimmed,
     Optional<String> mergeObstacle) {
+  public PartitionUse withMembers(Members known) {
+    return new PartitionUse(
+        known, keys, bytes, requestsPerMinute, hottest, isTrimmed, mergeObstacle);
+  }
+
+  /**
+   * The Raft group of a partition, by the ids of its replicas.
+   *
+   * @param responsive those that have responded to the leader in the last seconds, and the leader
+   * @param isSettled false while the members change, or differ from {@link Partition#replicas}
+   */
+  public record Members(String leader, Set<String> all, Set<String> responsive, boolean isSettled) {
+    public Members {
+      all = Set.copyOf(all);
+      responsive = Set.copyOf(responsive);
+    }
+
+    /** Returns the group of a replica without others. */
+    public static Members alone(String leader) {
+      return new Members(leader, Set.of(leader), Set.of(leader), true);
+    }
+
+    /** Returns true if all replicas are where they should be, and respond. */
+    public boolean isComplete() {
+      return isSettled && responsive.containsAll(all);
+    }
+  }
+
   /**
    * @param percent its share of the partition's requests
    */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import ninebark.deploy.admin.CommandGroup;
+import ninebark.metadata.raft.IndexGroup;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -62,9 +63,8 @@ public final class ClusterCommand extends CommandGroup {
               paramLabel = "N",
               defaultValue = "3",
               description = {
-                "Index replicas of a new cluster, one process each: 0, 1, 3 or 5. With 0, the"
-                    + " single gateway",
-                "contains the index (default: ${DEFAULT-VALUE})."
+                "Index replicas of a new cluster, one process each: 0, 1, 3, or 5 to 15. With 0,",
+                "the single gateway contains the index (default: ${DEFAULT-VALUE})."
               })
           int replicas,
       @Option(
@@ -93,8 +93,8 @@ public final class ClusterCommand extends CommandGroup {
     if (azs < 1 || nodes < azs || nodes > 64 || disks < 1 || disks > 64) {
       throw invalid("expected 1 to 64 nodes with 1 to 64 disks each, and at least one node per AZ");
     }
-    if (!List.of(0, 1, 3, 5).contains(replicas)) {
-      throw invalid("--replicas: expected 0, 1, 3 or 5");
+    if (replicas < 0 || replicas == 2 || replicas == 4 || replicas > IndexGroup.MAX_REPLICAS) {
+      throw invalid("--replicas: expected 0, 1, 3, or 5 to " + IndexGroup.MAX_REPLICAS);
     }
     if (gateways < 1 || gateways > 16 || (replicas == 0 && gateways != 1)) {
       throw invalid("--gateways: expected 1 to 16, and exactly 1 with --replicas 0");

@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.text.Amounts;
 import ninebark.deploy.text.Table;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.SplitLimits;
@@ -20,17 +23,38 @@ import ninebark.metadata.SplitReason;
  */
 public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   /**
-   * @param number 0 for the first partition
+   * @param partition empty for the first one
    * @param from its first key; empty for the first partition
    * @param hotKey the key with the most requests, if any has many of them
    * @param limits above which it is split
    */
   public record Row(
-      long number,
+      Optional<Partition> partition,
       Optional<String> from,
       PartitionUse use,
       Optional<String> hotKey,
       SplitLimits limits) {
+    /** Returns the number of the partition; 0 for the first one. */
+    public long number() {
+      return partition.map(Partition::number).orElse(0L);
+    }
+
+    /** Returns the names of the servers that have the partition, and of one that gets it. */
+    public String replicas() {
+      var members = use.members();
+      var wanted = partition.map(Partition::replicaIds).orElse(members.all());
+      return Stream.concat(members.all().stream(), wanted.stream())
+          .distinct()
+          .sorted()
+          .map(
+              id ->
+                  id
+                      + (!members.all().contains(id)
+                          ? " (joins)"
+                          : wanted.contains(id) ? "" : " (leaves)"))
+          .collect(Collectors.joining(", "));
+    }
+
     SplitReason reason() {
       return SplitReason.of(use, limits);
     }
@@ -76,13 +100,12 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   public static PartitionList read(Index index, SplitLimits limits) throws IOException {
     var rows = new ArrayList<Row>();
     for (var partition : index.partitions()) {
-      var bounds = partition.query(new Query.ReadPartitionBounds());
-      var own = bounds.own();
+      var own = partition.query(new Query.ReadPartitionBounds()).own();
       var use = partition.query(new Query.MeasurePartition());
       var hotKey = use.hottest().map(PartitionUse.HotKey::position);
       rows.add(
           new Row(
-              bounds.number(),
+              own,
               own.isEmpty() ? Optional.empty() : Optional.of(name(index, own.get().from())),
               use,
               hotKey.isEmpty() ? Optional.empty() : Optional.of(name(index, hotKey.get())),
@@ -125,25 +148,27 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
     var before = partitions.get(at - 1);
     return row.canBeMerged(before)
         ? "; it is merged with partition %d if both stay so small for an hour"
-            .formatted(before.number)
+            .formatted(before.number())
         : "; it is not merged: "
             + row.use.mergeObstacle().orElse("the last split is not finished yet");
   }
 
   /** Returns a table, and a sentence for each partition that says why it was not split. */
   public String text() {
-    var table = new Table("partition", "first key", "objects", "size", "requests", "leader");
+    var table =
+        new Table("partition", "first key", "objects", "size", "requests", "leader", "replicas");
     var reasons = new StringBuilder();
     for (var row : partitions) {
       var use = row.use;
       table.row(
-          row.number,
+          row.number(),
           row.from.orElse("(the beginning)"),
           use.keys(),
           Amounts.bytes(use.bytes()),
           use.requestsPerMinute() / 60 + "/s",
-          use.leader());
-      reasons.append("partition %d %s%n".formatted(row.number, explanation(row)));
+          use.members().leader(),
+          row.replicas());
+      reasons.append("partition %d %s%n".formatted(row.number(), explanation(row)));
     }
     return table.text() + "\n" + reasons;
   }

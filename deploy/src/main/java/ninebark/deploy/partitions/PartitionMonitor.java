@@ -8,31 +8,45 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import ninebark.deploy.metrics.GaugeTable;
 import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
 import ninebark.storagenode.background.BackgroundLoop;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Measures the partitions of the index every half minute, for metrics and status, and lets those
- * that need it be split.
+ * that need it be split. The background leader also balances them.
  */
 public final class PartitionMonitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   private final Index index;
   private final SplitLimits limits;
   private final PartitionSplitter splitter;
+  private final PartitionBalancer balancer;
+  private final BooleanSupplier isBackgroundLeader;
   private final GaugeTable bytes;
   private final GaugeTable load;
   private final BackgroundLoop loop;
   private volatile List<PartitionList.Row> newest = List.of();
 
   private PartitionMonitor(
-      Index index, SplitLimits limits, PartitionSplitter splitter, MeterRegistry meters) {
+      Index index,
+      SplitLimits limits,
+      PartitionBalancer balancer,
+      BooleanSupplier isBackgroundLeader,
+      MeterRegistry meters) {
     this.index = index;
     this.limits = limits;
-    this.splitter = splitter;
+    this.balancer = balancer;
+    this.isBackgroundLeader = isBackgroundLeader;
+    splitter =
+        new PartitionSplitter(
+            index, from -> PartitionSplit.at(from, index, balancer), isBackgroundLeader);
     bytes =
         new GaugeTable(
             MultiGauge.builder("ninebark.index.partition.bytes")
@@ -55,8 +69,12 @@ public final class PartitionMonitor implements AutoCloseable {
   }
 
   public static PartitionMonitor start(
-      Index index, SplitLimits limits, PartitionSplitter splitter, MeterRegistry meters) {
-    var monitor = new PartitionMonitor(index, limits, splitter, meters);
+      Index index,
+      SplitLimits limits,
+      PartitionBalancer balancer,
+      BooleanSupplier isBackgroundLeader,
+      MeterRegistry meters) {
+    var monitor = new PartitionMonitor(index, limits, balancer, isBackgroundLeader, meters);
     monitor.loop.start();
     return monitor;
   }
@@ -72,7 +90,10 @@ public final class PartitionMonitor implements AutoCloseable {
     }
     bytes.replace(sizes);
     load.replace(loads);
-    splitter.consider(newest);
+    // A split would outdate the measurement, and should not meet a replica that begins to move.
+    if (!splitter.consider(newest) && isBackgroundLeader.getAsBoolean()) {
+      balancer.step(newest).ifPresent(change -> LOG.info("index: {}", change));
+    }
   }
 
   /** Returns the last measurement. */

@@ -8,30 +8,18 @@ import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
-import ninebark.metadata.raft.IndexGroup;
-import ninebark.metadata.raft.IndexMembers;
-import ninebark.metadata.raft.IndexPeer;
+import ninebark.metadata.SplitLimits;
 
-/** Splits a partition of the index, on the same servers, and merges two again. */
+/** Splits a partition of the index, and merges two again. */
 public final class PartitionSplit {
   private PartitionSplit() {}
 
-  /**
-   * Creates a partition that begins with a key.
-   *
-   * @param configured the replicas of the index in the configuration
-   * @param members the current ones, which must be the same
-   */
-  public static Partition at(
-      KeyPosition from, Index index, IndexGroup configured, IndexMembers members)
+  /** Creates a partition that begins with a key. */
+  public static Partition at(KeyPosition from, Index index, PartitionBalancer balancer)
       throws IOException {
-    var current = members.list().stream().map(IndexMembers.Member::id).sorted().toList();
-    if (!configured.peers().stream().map(IndexPeer::id).sorted().toList().equals(current)) {
-      throw new IOException(
-          "the index is not split: cluster.index-replicas must list its current replicas "
-              + current);
-    }
-    var split = new Command.SplitPartition(from, UUID.randomUUID(), configured.replicas());
+    var replicas =
+        balancer.ofNewPartition(PartitionList.read(index, SplitLimits.DEFAULT).partitions());
+    var split = new Command.SplitPartition(from, UUID.randomUUID(), replicas);
     return switch (index.submit(split)) {
       case Reply.SplitPartition.Split(var created) -> created;
       case Reply.SplitPartition.Refused(var reason) ->

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * those that stay small. Only the background leader does so, and one split at a time: each costs
  * its clients an election, and its replicas one more group. Threads: one.
  */
-public final class PartitionSplitter {
+final class PartitionSplitter {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionSplitter.class);
 
   /** Measurements in a row in which a partition must need a split. */
@@ -35,7 +35,7 @@ public final class PartitionSplitter {
   static final int SMALL_MEASUREMENTS = 120;
 
   /** Splits the partition with this key, and returns the new one, which begins with it. */
-  public interface Action {
+  interface Action {
     Partition split(KeyPosition from) throws IOException;
   }
 
@@ -51,18 +51,22 @@ public final class PartitionSplitter {
 
   private int rest;
 
-  public PartitionSplitter(Index index, Action action, BooleanSupplier isBackgroundLeader) {
+  PartitionSplitter(Index index, Action action, BooleanSupplier isBackgroundLeader) {
     this.index = index;
     this.action = action;
     this.isBackgroundLeader = isBackgroundLeader;
   }
 
-  /** Considers a measurement of all partitions, and may split one, or merge two. */
-  void consider(List<PartitionList.Row> measured) throws IOException {
+  /**
+   * Considers a measurement of all partitions, and may split one, or merge two.
+   *
+   * @return true if it tried to
+   */
+  boolean consider(List<PartitionList.Row> measured) throws IOException {
     if (!isBackgroundLeader.getAsBoolean()) {
       counts = Map.of();
       smallCounts = Map.of();
-      return;
+      return false;
     }
     rest = Math.max(0, rest - 1);
     var next = new HashMap<Long, Integer>();
@@ -80,11 +84,12 @@ public final class PartitionSplitter {
       // Also after a failure, so that it is not repeated all the time.
       rest = REST;
       split(chosen.get());
+      return true;
     }
-    mergeOne(measured);
+    return mergeOne(measured);
   }
 
-  private void mergeOne(List<PartitionList.Row> measured) throws IOException {
+  private boolean mergeOne(List<PartitionList.Row> measured) throws IOException {
     var next = new HashMap<Long, Integer>();
     for (int at = 1; at < measured.size(); at++) {
       var row = measured.get(at);
@@ -102,6 +107,7 @@ public final class PartitionSplitter {
         LOG.info("partition {} of the index stayed small, and was merged", chosen.get());
       }
     }
+    return chosen.isPresent();
   }
 
   private void split(PartitionList.Row row) throws IOException {

@@ -19,6 +19,9 @@ public final class SplitObstacles {
    * @param partitions all of them
    */
   static Optional<String> find(Index index, List<PartitionList.Row> partitions) throws IOException {
+    if (!partitions.stream().allMatch(row -> row.use().members().isSettled())) {
+      return Optional.of("a replica is being moved");
+    }
     return partitions.stream().allMatch(row -> row.use().isTrimmed())
         ? find(index)
         : Optional.of("the last split is not finished yet");

@@ -55,10 +55,9 @@ import ninebark.deploy.lifecycle.LifecyclePages;
 import ninebark.deploy.lifecycle.NextAction;
 import ninebark.deploy.lifecycle.ReencodingPages;
 import ninebark.deploy.migrate.OriginPages;
+import ninebark.deploy.partitions.PartitionBalancer;
 import ninebark.deploy.partitions.PartitionList;
 import ninebark.deploy.partitions.PartitionMonitor;
-import ninebark.deploy.partitions.PartitionSplit;
-import ninebark.deploy.partitions.PartitionSplitter;
 import ninebark.deploy.plan.ClusterIdentity;
 import ninebark.deploy.plan.ClusterMapUpdate;
 import ninebark.deploy.plan.ClusterPlan;
@@ -108,6 +107,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
+import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
 import ninebark.metadata.TracedIndex;
 import ninebark.metadata.lifecycle.ClassOrder;
@@ -360,7 +360,8 @@ public final class Store implements AutoCloseable {
                       PartitionMonitor.start(
                           index,
                           config.cluster().partitionLimits(),
-                          partitionSplitter(all),
+                          new PartitionBalancer(index, all.group().replicas(), all::members),
+                          isBackgroundLeader,
                           meters)));
       var statusCollector =
           resources.add(
@@ -589,7 +590,8 @@ public final class Store implements AutoCloseable {
     }
     return mirrors
         .map(others -> 1 + others.disks().size())
-        .orElse(Math.max(1, config.cluster().indexReplicas().size()));
+        .orElse(
+            Math.max(1, PartitionPlacement.replicaCount(config.cluster().indexReplicas().size())));
   }
 
   private StatusCollector statusCollector(
@@ -647,17 +649,6 @@ public final class Store implements AutoCloseable {
         rootKeys.save(),
         keyServiceMonitor.flatMap(KeyServiceMonitor::fault),
         keyUses.deletions());
-  }
-
-  private PartitionSplitter partitionSplitter(ClusterIndex replicas) {
-    return new PartitionSplitter(
-        index,
-        from -> {
-          try (var members = replicas.members()) {
-            return PartitionSplit.at(from, index, replicas.group(), members);
-          }
-        },
-        isBackgroundLeader);
   }
 
   private LocalServer localServer() {

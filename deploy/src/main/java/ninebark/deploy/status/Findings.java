@@ -93,13 +93,24 @@ final class Findings {
       }
       case Replicas.Unavailable(var reason) -> report(FindingText.INDEX_OFFLINE, reason);
       case Replicas.Reported reported -> {
+        var partitions = snapshot.trouble().partitions();
+        for (var partition : partitions) {
+          if (partition.number() > 0 && !reported.of(partition).hasMajority()) {
+            report(
+                FindingText.INDEX_OFFLINE,
+                "partition %d needs a majority of %s"
+                    .formatted(partition.number(), partition.replicas()));
+          }
+        }
         for (var one : reported.all()) {
           if (!one.isOnline()) {
             report(
                 FindingText.INDEX_REPLICA_OFFLINE,
                 one.name(),
                 Amounts.span(one.silence()),
-                reported.isCritical() ? "; if one more fails, the store stops" : "");
+                reported.groups(partitions).anyMatch(Replicas.Reported::isCritical)
+                    ? "; if one more fails, the store stops"
+                    : "");
           }
         }
       }

@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import ninebark.deploy.partitions.PartitionList;
 import ninebark.metadata.mirror.IndexMirrors;
 
 /** The known state of the index replicas. */
@@ -33,6 +35,30 @@ sealed interface Replicas {
   record Reported(List<Replica> all) implements Replicas {
     public Reported {
       all = List.copyOf(all);
+    }
+
+    /** Returns the replicas of one partition. */
+    Reported of(PartitionList.Row partition) {
+      var members = partition.use().members().all();
+      // One that was removed from the index counts as offline.
+      return new Reported(
+          members.stream()
+              .map(
+                  id ->
+                      all.stream()
+                          .filter(one -> one.name().equals(id))
+                          .findFirst()
+                          .orElse(new Replica(id, "?", false, TIMEOUT, 0)))
+              .toList());
+    }
+
+    /** Returns these replicas, which have the first partition, and those of each other one. */
+    Stream<Reported> groups(List<PartitionList.Row> partitions) {
+      return Stream.concat(Stream.of(this), partitions.stream().skip(1).map(this::of));
+    }
+
+    boolean hasMajority() {
+      return all.stream().filter(Replica::isOnline).count() > all.size() / 2;
     }
 
     /** Returns true if one more failure leaves no majority. */

@@ -79,7 +79,11 @@ record StatusEvaluation(
             case Replicas.Single _ -> "";
             case Replicas.Unavailable _ -> "fail: the index does not respond";
             case Replicas.Reported reported ->
-                reported.keepMajorityWithout(az) ? "" : "fail: the index loses its majority";
+                reported
+                        .groups(snapshot.trouble().partitions())
+                        .allMatch(group -> group.keepMajorityWithout(az))
+                    ? ""
+                    : "fail: the index loses its majority";
           };
       var unreadable = new ArrayList<String>();
       var unwritable = new ArrayList<String>();

@@ -116,14 +116,15 @@ final class StatusReport {
     if (index.partitions().size() < 2) {
       return "";
     }
-    var table = new Table("index partition", "objects", "size", "requests", "leader");
+    var table = new Table("index partition", "objects", "size", "requests", "leader", "replicas");
     for (var one : index.partitions()) {
       table.row(
           one.number(),
           one.objects(),
           Amounts.bytes(one.bytes()),
           one.requestsPerSecond() + "/s",
-          one.leader());
+          one.leader(),
+          one.replicas());
     }
     return "\n" + table.text();
   }

@@ -83,6 +83,7 @@ public record StatusView(
       long bytes,
       long requestsPerSecond,
       String leader,
+      String replicas,
       Optional<String> problem) {}
 
   record Replica(
@@ -250,7 +251,8 @@ public record StatusView(
                               one.use().keys(),
                               one.use().bytes(),
                               one.use().requestsPerMinute() / 60,
-                              one.use().leader(),
+                              one.use().members().leader(),
+                              one.replicas(),
                               one.problem()))
                   .toList());
     };

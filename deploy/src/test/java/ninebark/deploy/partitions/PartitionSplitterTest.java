@@ -90,13 +90,21 @@ class PartitionSplitterTest {
   private void measure(int count, PartitionUse use) throws IOException {
     for (int i = 0; i < count; i++) {
       splitter.consider(
-          List.of(new PartitionList.Row(0, Optional.empty(), use, Optional.empty(), LIMITS)));
+          List.of(
+              new PartitionList.Row(
+                  Optional.empty(), Optional.empty(), use, Optional.empty(), LIMITS)));
     }
   }
 
   private static PartitionUse use(long bytes, long requestsPerMinute, boolean isTrimmed) {
     return new PartitionUse(
-        "r1", 9, bytes, requestsPerMinute, Optional.empty(), isTrimmed, Optional.empty());
+        PartitionUse.Members.alone("r1"),
+        9,
+        bytes,
+        requestsPerMinute,
+        Optional.empty(),
+        isTrimmed,
+        Optional.empty());
   }
 
   @Test
@@ -121,7 +129,9 @@ class PartitionSplitterTest {
   @Test
   void a_hot_key_is_no_reason_to_split() throws Exception {
     var hot = Optional.of(new HotKey(HALF_OF_LOAD, 50));
-    measure(9, new PartitionUse("r1", 9, 0, 61, hot, true, Optional.empty()));
+    measure(
+        9,
+        new PartitionUse(PartitionUse.Members.alone("r1"), 9, 0, 61, hot, true, Optional.empty()));
     assertThat(splits).isEmpty();
   }
 
@@ -137,8 +147,10 @@ class PartitionSplitterTest {
     for (int i = 0; i < count; i++) {
       splitter.consider(
           List.of(
-              new PartitionList.Row(0, Optional.empty(), first, Optional.empty(), LIMITS),
-              new PartitionList.Row(7, Optional.of("b/k"), second, Optional.empty(), LIMITS)));
+              new PartitionList.Row(
+                  Optional.empty(), Optional.empty(), first, Optional.empty(), LIMITS),
+              new PartitionList.Row(
+                  Optional.of(SECOND), Optional.of("b/k"), second, Optional.empty(), LIMITS)));
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import ninebark.deploy.partitions.PartitionList;
 import ninebark.deploy.quota.QuotaUse;
 import ninebark.erasure.Scheme;
@@ -22,6 +23,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Quota;
 import ninebark.metadata.SplitLimits;
@@ -422,23 +424,87 @@ class StatusEvaluationTest {
         .contains("account 123 uses 100 % of its quota; 1 other quota is more than 90 % full");
   }
 
+  private static Optional<Partition> partition(long number, String... ids) {
+    var replicas = Stream.of(ids).map(id -> new Partition.Replica(id, "host", 1, "az")).toList();
+    return Optional.of(
+        new Partition(
+            number,
+            new UUID(0, number),
+            replicas,
+            new KeyPosition(new BucketId(1), new ObjectKey("m"))));
+  }
+
+  private static PartitionList.Row idle(Optional<Partition> partition, String... members) {
+    var group = new PartitionUse.Members(members[0], Set.of(members), Set.of(members), true);
+    var use = new PartitionUse(group, 9, 9, 0, Optional.empty(), true, Optional.empty());
+    return new PartitionList.Row(
+        partition, Optional.empty(), use, Optional.empty(), SplitLimits.DEFAULT);
+  }
+
+  /**
+   * Reports seven replicas, of which the first ones are offline. The first three have partition 4.
+   */
+  private String headlineWithOfflineReplicas(int count) {
+    var three = new String[] {"index-1", "index-2", "index-3"};
+    trouble =
+        only(
+            all ->
+                all.partitions =
+                    List.of(idle(Optional.empty(), "index-7"), idle(partition(4, three), three)));
+    for (int at = 1; at <= 7; at++) {
+      replica(
+          "index-" + at, "az-" + (1 + at % 3), at == 7, Duration.ofMinutes(at <= count ? 1 : 0));
+    }
+    return evaluated().headline();
+  }
+
+  @Test
+  void one_offline_replica_of_seven_is_the_last_that_a_partition_can_spare() {
+    assertThat(headlineWithOfflineReplicas(1)).contains("if one more fails, the store stops");
+  }
+
+  @Test
+  void a_partition_without_a_majority_is_critical_although_the_first_one_has_it() {
+    assertThat(headlineWithOfflineReplicas(2))
+        .startsWith("CRITICAL")
+        .contains("partition 4 needs a majority of index-1, index-2, index-3");
+  }
+
   @Test
   void a_partition_with_too_much_load_is_reported_with_its_hot_key() {
     var hottest =
         new PartitionUse.HotKey(new KeyPosition(new BucketId(1), new ObjectKey("a.jpg")), 70);
     var busy =
         new PartitionUse(
-            "index-1", 9, 9, 60 * 12_000, Optional.of(hottest), true, Optional.empty());
-    var idle = new PartitionUse("index-1", 9, 9, 0, Optional.empty(), true, Optional.empty());
+            PartitionUse.Members.alone("index-1"),
+            9,
+            9,
+            60 * 12_000,
+            Optional.of(hottest),
+            true,
+            Optional.empty());
+    var idle =
+        new PartitionUse(
+            PartitionUse.Members.alone("index-1"),
+            9,
+            9,
+            0,
+            Optional.empty(),
+            true,
+            Optional.empty());
     trouble =
         only(
             all ->
                 all.partitions =
                     List.of(
                         new PartitionList.Row(
-                            0, Optional.empty(), idle, Optional.empty(), SplitLimits.DEFAULT),
+                            Optional.empty(),
+                            Optional.empty(),
+                            idle,
+                            Optional.empty(),
+                            SplitLimits.DEFAULT),
                         new PartitionList.Row(
-                            2,
+                            partition(2, "index-1"),
                             Optional.empty(),
                             busy,
                             Optional.of("photos/a.jpg"),

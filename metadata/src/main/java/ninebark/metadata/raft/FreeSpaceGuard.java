@@ -255,6 +255,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.MoveStripe _,
           Command.ForgetCompletedUploads _,
           Command.TrimPartition _,
+          Command.PlacePartition _,
           Command.EndPartition _,
           Command.TakePartition _,
           Command.AssignPartitionNumber _,

@@ -83,7 +83,10 @@ final class HardState {
     }
     var saved = readCopy();
     if (!isCurrent(ratisFile, saved)) {
-      LOG.warn("{} is missing, damaged or outdated: restored to {}", ratisFile, saved);
+      // The folder of a new partition has only the copy.
+      if (Files.exists(ratisFile.getParent())) {
+        LOG.warn("{} is missing, damaged or outdated: restored to {}", ratisFile, saved);
+      }
       write(saved);
     }
     savedTerm = saved.term;

@@ -1,5 +1,6 @@
 package ninebark.metadata.raft;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +18,8 @@ import org.apache.ratis.protocol.RaftPeerId;
  * @param peers the known replicas; for a client one reachable replica is enough
  */
 public record IndexGroup(UUID id, List<IndexPeer> peers) {
-  public static final int MAX_REPLICAS = 5;
+  /** Each server has a replica of the first partition, a majority of which confirms each read. */
+  public static final int MAX_REPLICAS = 15;
 
   public IndexGroup {
     peers = List.copyOf(peers);
@@ -42,7 +44,14 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
     return new IndexGroup(partition, peers);
   }
 
-  /** Returns the replicas as a new partition gets them. */
+  /** Returns a partition's group on these servers, beginning with those that probably have it. */
+  IndexGroup around(Partition partition) {
+    var known = new ArrayList<>(of(partition).peers);
+    peers.stream().filter(each -> !partition.replicaIds().contains(each.id())).forEach(known::add);
+    return new IndexGroup(partition.group(), known);
+  }
+
+  /** Returns the replicas as partitions name them. */
   public List<Partition.Replica> replicas() {
     return peers.stream()
         .map(each -> new Partition.Replica(each.id(), each.host(), each.port(), each.az()))

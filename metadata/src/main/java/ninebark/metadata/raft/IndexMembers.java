@@ -3,8 +3,10 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import ninebark.storagenode.Deadline;
@@ -129,6 +131,45 @@ public final class IndexMembers implements AutoCloseable {
   /** Replaces a replica by one that was started as a joining member, in one step. */
   public void replace(String leaver, IndexPeer joiner) throws IOException {
     change(Optional.of(joiner), Optional.of(leaver));
+  }
+
+  /** Lets another member lead. If it cannot do so within a second, the leader goes on. */
+  public void transferLeadership(String to) throws IOException {
+    transferLeadership(Optional.of(RaftPeerId.valueOf(to)));
+  }
+
+  /**
+   * Makes the leader step down and forces an election. A leader that knows how much of the log a
+   * replica had never sends it older entries, although the replica may have lost them.
+   */
+  void restartElection() throws IOException {
+    transferLeadership(Optional.empty());
+  }
+
+  private void transferLeadership(Optional<RaftPeerId> to) throws IOException {
+    var info = leaderInfo(BUSY_TIMEOUT);
+    client.transferLeadership(info.getServerId(), List.copyOf(info.getGroup().getPeers()), to);
+  }
+
+  /**
+   * Commits a no-op entry.
+   *
+   * @return its log index, which follows everything that was committed before this call
+   */
+  long commitNoOp(InstantSource clock) throws IOException {
+    var info = leaderInfo(BUSY_TIMEOUT);
+    return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()), clock);
+  }
+
+  /** Gives a partition other members, whose replicas run already. */
+  void changeTo(List<RaftPeer> current, List<IndexPeer> members) throws IOException {
+    var target = members.stream().map(IndexGroup::raftPeer).toList();
+    if (!joinersRespond(current, target)) {
+      throw new IOException("the replicas %s do not all respond".formatted(names(target)));
+    }
+    var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
+    requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));
+    setMembers(current, target);
   }
 
   private void change(Optional<IndexPeer> joiner, Optional<String> leaver) throws IOException {
@@ -305,8 +346,7 @@ public final class IndexMembers implements AutoCloseable {
           var info = info(peer);
           var role = info.getRoleInfoProto();
           if (role.hasLeaderInfo()) {
-            lastSeen = List.copyOf(info.getGroup().getPeers());
-            return info;
+            return remember(info);
           }
           // The name is empty during an election.
           var leader = role.getFollowerInfo().getLeaderInfo().getId();
@@ -318,8 +358,7 @@ public final class IndexMembers implements AutoCloseable {
                         .setAddress(leader.getAddress())
                         .build());
             if (found.getRoleInfoProto().hasLeaderInfo()) {
-              lastSeen = List.copyOf(found.getGroup().getPeers());
-              return found;
+              return remember(found);
             }
           }
           failure = new IOException("replica " + peer.getId() + " knows no leader");
@@ -334,14 +373,24 @@ public final class IndexMembers implements AutoCloseable {
     }
   }
 
+  private GroupInfoReply remember(GroupInfoReply ofLeader) {
+    lastSeen = List.copyOf(ofLeader.getGroup().getPeers());
+    // So each of them can be queried by its id.
+    ratis().getClientRpc().addRaftPeers(lastSeen);
+    return ofLeader;
+  }
+
   private List<RaftPeer> candidates() {
-    var all = new ArrayList<>(lastSeen);
-    for (var peer : configured.peers()) {
-      if (lastSeen.stream().noneMatch(one -> one.getId().toString().equals(peer.id()))) {
-        all.add(IndexGroup.raftPeer(peer));
-      }
-    }
-    return all;
+    // Peers are equal if their ids are.
+    var all = new LinkedHashSet<>(lastSeen);
+    configured.peers().forEach(peer -> all.add(IndexGroup.raftPeer(peer)));
+    all.addAll(client.servers());
+    return List.copyOf(all);
+  }
+
+  /** Returns the members when a leader was last found. */
+  List<RaftPeer> lastSeen() {
+    return lastSeen;
   }
 
   /** Queries a replica until it responds, but only once if its address refuses connections. */
@@ -351,7 +400,7 @@ public final class IndexMembers implements AutoCloseable {
         return info(peer);
       } catch (IOException failure) {
         boolean isBusy = Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
-        // A new replica joins the first partition, and then the others.
+        // A server starts its replica of a partition when it is invited.
         boolean isJoining =
             failure.getMessage().contains(configured.raftId() + " not found")
                 || failure.getMessage().contains("is uninitialized");

@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import ninebark.metadata.Query;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
@@ -74,6 +77,9 @@ final class LeaderClient implements AutoCloseable {
   /** Addresses of the configured replicas. */
   private final List<String> configured;
 
+  /** Returns the servers that the index has now; a partition may have moved to newer ones. */
+  private volatile Supplier<List<RaftPeer>> servers = List::of;
+
   /** Address of the replica that led last, or of the next one to ask. */
   private final AtomicReference<String> leader;
 
@@ -121,13 +127,16 @@ final class LeaderClient implements AutoCloseable {
             .setServersInCurrentConf(current)
             .setServersInNewConf(target)
             .build();
-    try (var client =
-        client(transport, CHANGE_TIMEOUT)
-            .setRaftGroup(RaftGroup.valueOf(ratisClient.getGroupId(), current))
-            .setLeaderId(leader)
-            .build()) {
+    try (var client = clientOf(leader, current, CHANGE_TIMEOUT)) {
       return client.admin().setConfiguration(arguments);
     }
+  }
+
+  private RaftClient clientOf(RaftPeerId leader, List<RaftPeer> members, TimeDuration timeout) {
+    return client(transport, timeout)
+        .setRaftGroup(RaftGroup.valueOf(ratisClient.getGroupId(), members))
+        .setLeaderId(leader)
+        .build();
   }
 
   /**
@@ -165,36 +174,48 @@ final class LeaderClient implements AutoCloseable {
   }
 
   private String after(String address) {
-    return configured.get((configured.indexOf(address) + 1) % configured.size());
+    var all =
+        Stream.concat(configured.stream(), servers().stream().map(RaftPeer::getAddress))
+            .distinct()
+            .toList();
+    return all.get((all.indexOf(address) + 1) % all.size());
   }
 
-  /**
-   * Commits a no-op entry.
-   *
-   * @return its log index, which follows everything that was committed before this call
-   */
-  long commitNoOp(InstantSource clock) throws IOException {
+  /** Lets this client search the leader on further servers. */
+  void setServers(Supplier<List<RaftPeer>> current) {
+    servers = current;
+  }
+
+  List<RaftPeer> servers() {
+    return servers.get();
+  }
+
+  /** Returns the log index of a new no-op entry. */
+  long commitNoOp(RaftPeerId leader, List<RaftPeer> members, InstantSource clock)
+      throws IOException {
     var envelope = new EntryFormat.Envelope(UUID.randomUUID(), 1, 0, clock.millis());
-    var reply = ratisClient.io().send(message(EntryFormat.encode(envelope, List.of())));
-    var _ = content(reply);
-    return reply.getLogIndex();
+    try (var client = clientOf(leader, members, ATTEMPT_TIMEOUT)) {
+      var reply = client.io().send(message(EntryFormat.encode(envelope, List.of())));
+      var _ = content(reply);
+      return reply.getLogIndex();
+    }
   }
 
   /**
-   * Makes the leader step down and forces an election. A leader that knows how much of the log a
-   * replica had never sends it older entries, although the replica may have lost them.
+   * Lets a replica take over. If it cannot do so within a second, the old leader goes on.
+   *
+   * @param to empty for an election
    */
-  void restartElection() throws IOException {
-    // Ratis means "any" by null.
-    transferLeadership(null);
-  }
-
-  /** Lets a replica take over. If it cannot do so within a second, the old leader goes on. */
-  void transferLeadership(RaftPeerId to) throws IOException {
-    var reply =
-        ratisClient.admin().transferLeadership(to, ATTEMPT_TIMEOUT.toLong(TimeUnit.MILLISECONDS));
-    if (!reply.isSuccess()) {
-      throw new IOException("leader of the index: did not step down, " + reply);
+  void transferLeadership(RaftPeerId leader, List<RaftPeer> members, Optional<RaftPeerId> to)
+      throws IOException {
+    try (var client = clientOf(leader, members, ATTEMPT_TIMEOUT)) {
+      var reply =
+          client
+              .admin()
+              .transferLeadership(to.orElse(null), ATTEMPT_TIMEOUT.toLong(TimeUnit.MILLISECONDS));
+      if (!reply.isSuccess()) {
+        throw new IOException("leader of the index: did not step down, " + reply);
+      }
     }
   }
 

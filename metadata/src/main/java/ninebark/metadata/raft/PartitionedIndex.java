@@ -1,7 +1,6 @@
 package ninebark.metadata.raft;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -19,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -41,6 +41,7 @@ import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.QueryScope;
 import ninebark.storagenode.background.BackgroundLoop;
+import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * The index of a cluster, in as many partitions as it has. Each request goes to the partition that
@@ -116,7 +117,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       MeterRegistry registry)
       throws IOException {
     var first = RemoteIndex.connect(group, transport, config, clock, registry);
-    var index = new PartitionedIndex(first, connector(group, transport, config, clock));
+    var index =
+        new PartitionedIndex(first, connector(group, first::peers, transport, config, clock));
     index.opened.add(first);
     index.refreshLoop.start();
     return index;
@@ -134,17 +136,23 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       IndexTransport transport,
       IndexLimits config,
       InstantSource clock) {
-    var index = new PartitionedIndex(replica, connector(group, transport, config, clock));
+    var index =
+        new PartitionedIndex(replica, connector(group, replica::peers, transport, config, clock));
     index.refreshLoop.start();
     return index;
   }
 
-  /** Each replica of the index has all partitions, also if it joined after they were created. */
-  private static Connector connector(
-      IndexGroup group, IndexTransport transport, IndexLimits config, InstantSource clock) {
+  /**
+   * @param servers returns the current replicas of the first partition
+   */
+  static Connector connector(
+      IndexGroup configured,
+      Supplier<List<RaftPeer>> servers,
+      IndexTransport transport,
+      IndexLimits config,
+      InstantSource clock) {
     return partition ->
-        RemoteIndex.connect(
-            group.of(partition.group()), transport, config, clock, new SimpleMeterRegistry());
+        RemoteIndex.connect(configured.around(partition), servers, transport, config, clock);
   }
 
   private PartitionClient partitionOf(byte[] key) {
@@ -161,6 +169,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Command.Transferred(var _, var inner) -> partitionOf(inner);
       case Command.SplitPartition split ->
           partitionOf(RowKeys.object(split.from().bucket(), split.from().key()));
+      case Command.PlacePartition(var placed, var _) ->
+          partitionOf(RowKeys.object(placed.from().bucket(), placed.from().key()));
       case Command.Root<?> _ -> first;
       case Command.InPartition _ ->
           throw new IllegalArgumentException("already addressed to a partition: " + command);

@@ -1,60 +1,41 @@
 package ninebark.metadata.raft;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import ninebark.metadata.Command;
+import ninebark.metadata.IndexInspector;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
-import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.message.InvitationFormat;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
-import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RowKeys;
-import ninebark.metadata.state.Draft;
-import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.background.BackgroundLoop;
-import ninebark.storagenode.file.Folders;
-import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of all partitions but the first one, in the same process as its replica.
- *
- * <pre>
- * partitions/GROUP/        folder of a replica, see {@link IndexFolder}
- * partitions/GROUP.part/   being created; useless after a crash
- * </pre>
+ * This server's replicas of the partitions behind the first one.
  *
  * <p>When the entry that splits a partition is applied, its rows are copied by hard links. No later
  * entry is applied before the copy is durable. So each replica creates the new partition from the
  * same state, also if it crashes meanwhile: it then finds the split as its last applied entry, or
- * applies it again.
- *
- * <p>A partition that was merged still refers requests for a while. Then its replica is removed.
+ * applies it again. A server that gets a partition later is invited by its leader.
  *
  * <p>Threads: the updater's creates folders, any other starts replicas.
  */
-final class Partitions implements AutoCloseable {
+final class Partitions implements IndexInspector, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-
-  /**
-   * Term of the rows with which a new partition begins. Ratis does not count the votes of replicas
-   * with an empty log, whose term is 0.
-   */
-  private static final long FIRST_TERM = 1;
 
   /**
    * The steps of a split on one replica, in their order, and then those of a merge. A crash may
@@ -82,11 +63,6 @@ final class Partitions implements AutoCloseable {
     void completed(Step step);
   }
 
-  /** Starts the replica in a folder; {@code resync} is that of {@link RaftIndex#open}. */
-  interface Starter {
-    RaftIndex start(Path folder, Partition partition, boolean resync) throws IOException;
-  }
-
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   /** Rows that one entry removes, so that every entry is applied quickly. */
@@ -95,74 +71,25 @@ final class Partitions implements AutoCloseable {
   /** Pause between such entries, which leaves the replicas time for requests. */
   private static final Duration TRIM_INTERVAL = Duration.ofMillis(20);
 
-  /**
-   * Time for which a partition that has ended refers requests, as a multiple of that for one
-   * request. Until then, repeated entries get their replies, and each gateway has asked it again.
-   */
-  private static final int REFERRAL_FACTOR = 20;
-
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
-  /** Time for which no leader must change before another one is chosen. */
-  private static final Duration BALANCE_INTERVAL = Duration.ofSeconds(30);
-
-  private final Path folder;
-  private final String replica;
-  private final RocksMemory memory;
+  private final PartitionFolders folders;
   private final Observer observer;
-  private final Duration referralTime;
-  private final List<RaftIndex> running = new ArrayList<>();
+  private final Map<UUID, PartitionReplica> replicas = new ConcurrentHashMap<>();
   private final BackgroundLoop trimLoop =
       new BackgroundLoop("partition-trim", RETRY_INTERVAL, () -> {}, this::trim);
 
-  private final BackgroundLoop balanceLoop =
-      new BackgroundLoop("partition-leaders", BALANCE_INTERVAL, () -> {}, this::balance);
-
-  /** The leader of each partition in the last round of {@link #balance}. */
-  private List<String> lastLeaders = List.of();
-
   /** The range of each partition when it had no rows of others left. */
-  private final Map<RaftIndex, PartitionBounds> trimmed = new HashMap<>();
-
-  /** Time at which this process found the keys of a partition in another one. */
-  private final Map<RaftIndex, Long> takenNanos = new HashMap<>();
-
-  /** Folders of replicas that run, or are being started. */
-  private final Set<Path> started = new HashSet<>();
+  private final Map<UUID, PartitionBounds> trimmed = new HashMap<>();
 
   /** Set before the folders are listed, and read after one was created: so none is forgotten. */
-  private volatile Optional<Starter> starter = Optional.empty();
+  private volatile Optional<IndexServer> server = Optional.empty();
 
-  private Optional<RaftIndex> first = Optional.empty();
-  private boolean isTrimming;
-  private volatile boolean isClosed;
+  private boolean isClosed;
 
-  /**
-   * @param path folder of the first partition's replica
-   * @param replica its id, which those of the other partitions have too
-   */
-  Partitions(
-      Path path, String replica, RocksMemory memory, Observer observer, Duration submitTimeout) {
-    this.folder = path.resolve("partitions");
-    this.replica = replica;
-    this.memory = memory;
+  Partitions(PartitionFolders folders, Observer observer) {
+    this.folders = folders;
     this.observer = observer;
-    this.referralTime = submitTimeout.multipliedBy(REFERRAL_FACTOR);
-  }
-
-  private Path folderOf(Partition partition) {
-    return folder.resolve(partition.group().toString());
-  }
-
-  /** Deletes what a crash left behind. Must be called before the log is read. */
-  void clean() throws IOException {
-    if (Files.exists(folder)) {
-      try (var unfinished = Files.newDirectoryStream(folder, "*.part")) {
-        for (var each : unfinished) {
-          Folders.delete(each);
-        }
-      }
-    }
   }
 
   /** Completes a split that was the last applied entry before a crash, or of a snapshot. */
@@ -178,40 +105,14 @@ final class Partitions implements AutoCloseable {
   }
 
   /**
-   * Creates the folder of the partition that the last applied entry split from these rows. Returns
-   * when it is durable.
+   * Creates this server's replica of the partition that the last applied entry split from these
+   * rows.
    */
   void create(RocksRowStore rows) throws IOException {
     observer.completed(Step.APPLIED);
-    var row = rows.live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
-    var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
-    if (Files.exists(folderOf(created))) {
-      return;
-    }
-    long start = System.nanoTime();
-    var part = folder.resolve(created.group() + ".part");
-    Folders.delete(part);
-    try (var copy = IndexFolder.open(part, replica, created.group())) {
-      rows.checkpoint(copy.rows());
-      try (var files = Files.newDirectoryStream(copy.rows())) {
-        for (var file : files) {
-          Folders.sync(file);
-        }
-      }
-      Folders.sync(copy.rows());
-    }
-    Folders.sync(part);
-    observer.completed(Step.COPIED);
-    Files.move(part, folderOf(created));
-    Folders.sync(folder);
-    Folders.sync(folder.toAbsolutePath().getParent());
-    observer.completed(Step.CREATED);
-    LOG.info(
-        "partition {}: copied its rows within {} ms",
-        created.number(),
-        (System.nanoTime() - start) / 1_000_000);
-    if (starter.isPresent()) {
-      Thread.ofPlatform().name("index-partition").start(() -> startCreated(created));
+    var created = folders.copy(rows);
+    if (server.isPresent() && created.isPresent()) {
+      Thread.ofPlatform().name("index-partition").start(() -> startCreated(created.get()));
     }
   }
 
@@ -220,71 +121,100 @@ final class Partitions implements AutoCloseable {
     observer.completed(after.hasEnded() ? Step.ENDED : Step.TAKEN);
   }
 
-  private void startCreated(Partition created) {
+  private void startCreated(UUID group) {
     try {
-      start(folderOf(created));
+      start(group);
     } catch (IOException | RuntimeException e) {
-      // The other replicas are a majority; the next start of this process tries again.
-      LOG.error("partition {}: cannot start its replica", created.number(), e);
+      // The other replicas are a majority, and their leader invites this server.
+      LOG.error("index replica in {}: cannot start it", folders.of(group), e);
     }
   }
 
-  /**
-   * Starts the replicas of all partitions, and from now on those of new ones.
-   *
-   * @param ofFirst the replica of the first partition
-   */
-  void startAll(RaftIndex ofFirst, Starter with) throws IOException {
-    synchronized (this) {
-      first = Optional.of(ofFirst);
-      starter = Optional.of(with);
+  /** Starts the replicas of all partitions, and from now on those of new ones. */
+  void startAll(IndexServer on) throws IOException {
+    server = Optional.of(on);
+    for (var group : folders.list()) {
+      start(group);
     }
-    if (Files.exists(folder)) {
-      try (var partitions = Files.newDirectoryStream(folder)) {
-        for (var each : partitions) {
-          // A partition may be split just now.
-          if (!each.toString().endsWith(".part") && !ReplicaResync.isPending(each)) {
-            start(each);
-          }
-        }
-      }
-    }
-    joinMissed();
+    trimLoop.start();
   }
 
-  private synchronized void start(Path path) throws IOException {
-    if (!isClosed && started.add(path)) {
-      var partition = begin(path);
-      observer.completed(Step.BEGUN);
-      add(starter.orElseThrow().start(path, partition, false));
+  private synchronized void start(UUID group) throws IOException {
+    if (!isClosed && !replicas.containsKey(group)) {
+      replicas.put(group, PartitionReplica.start(group, folders, server.orElseThrow()));
       observer.completed(Step.STARTED);
     }
   }
 
-  private synchronized void add(RaftIndex replicaOfPartition) {
-    running.add(replicaOfPartition);
-    if (!isTrimming) {
-      isTrimming = true;
-      trimLoop.start();
-      balanceLoop.start();
+  /** Handles the invitation of a leader, which repeats it until the replica responds. */
+  CompletableFuture<byte[]> accept(byte[] invitation) {
+    var done = new CompletableFuture<byte[]>();
+    Thread.ofPlatform()
+        .daemon()
+        .name("index-partition")
+        .start(
+            () -> {
+              try {
+                join(InvitationFormat.decode(invitation));
+                done.complete(new byte[0]);
+              } catch (IOException | RuntimeException e) {
+                LOG.error("cannot start the replica of a partition", e);
+                done.completeExceptionally(e);
+              }
+            });
+    return done;
+  }
+
+  private synchronized void join(Partition partition) throws IOException {
+    forgetDeleted();
+    var known = replicas.get(partition.group());
+    if (known != null) {
+      known.invite();
+    } else if (!isClosed && all().stream().noneMatch(each -> willSplit(each, partition))) {
+      folders.createEmpty(partition.group());
+      start(partition.group());
     }
   }
 
-  private synchronized List<RaftIndex> all() {
-    var all = new ArrayList<>(running);
-    first.ifPresent(all::add);
+  /**
+   * Returns true if a replica has not applied the split yet, which would give it the rows at once.
+   */
+  private static boolean willSplit(RaftIndex replica, Partition created) {
+    // One that still waits for its own rows has no range.
+    return replica.leader().isPresent()
+        && replica.hasRows()
+        && replica.bounds().contains(created.from());
+  }
+
+  private synchronized void forgetDeleted() throws IOException {
+    for (var each : replicas.entrySet()) {
+      if (each.getValue().isDeleted()) {
+        replicas.remove(each.getKey());
+        each.getValue().close();
+      }
+    }
+  }
+
+  private List<RaftIndex> all() {
+    var all = new ArrayList<>(running());
+    all.add(server.orElseThrow().first());
     return all;
   }
 
   /** Removes rows of other partitions from those that this process leads. */
   private Duration trim() throws IOException {
-    removeEnded();
+    forgetDeleted();
+    var all = all();
+    trimmed.keySet().retainAll(all.stream().map(RaftIndex::group).toList());
     boolean isFinished = true;
-    for (var each : all()) {
+    for (var each : all) {
       var bounds = each.bounds();
-      if (each.isLeader() && !bounds.hasEnded() && !bounds.equals(trimmed.get(each))) {
+      // An index that was never split has nothing to remove.
+      if (each.isLeader()
+          && !bounds.hasEnded()
+          && !bounds.equals(trimmed.getOrDefault(each.group(), PartitionBounds.ALL))) {
         if (each.submit(new Command.TrimPartition(TRIMMED_ROWS)).isFinished()) {
-          trimmed.put(each, bounds);
+          trimmed.put(each.group(), bounds);
         } else {
           isFinished = false;
         }
@@ -293,171 +223,33 @@ final class Partitions implements AutoCloseable {
     return isFinished ? IDLE_INTERVAL : TRIM_INTERVAL;
   }
 
-  private void removeEnded() throws IOException {
-    for (var each : running()) {
-      // One without a leader may have been offline when the others were removed.
-      if ((each.bounds().hasEnded() || each.leader().isEmpty())
-          && all().stream().anyMatch(other -> other.hasTaken(each.group()))) {
-        long since = takenNanos.computeIfAbsent(each, _ -> System.nanoTime());
-        if (System.nanoTime() - since > referralTime.toNanos()) {
-          remove(each);
-        }
-      }
-    }
+  /** Returns the replicas that run and are healthy. */
+  List<RaftIndex> running() {
+    return replicas.values().stream().flatMap(each -> each.running().stream()).toList();
   }
 
-  private void remove(RaftIndex ended) throws IOException {
-    synchronized (this) {
-      if (isClosed) {
-        return;
-      }
-      running.remove(ended);
-    }
-    trimmed.remove(ended);
-    takenNanos.remove(ended);
-    ended.close();
-    var path = folder.resolve(ended.group().toString());
-    var part = folder.resolve(ended.group() + ".part");
-    Files.move(path, part);
-    Folders.sync(folder);
-    Folders.delete(part);
-    synchronized (this) {
-      started.remove(path);
-    }
-    LOG.info("partition {}: was merged, and is removed", ended.bounds().number());
+  @Override
+  public boolean hasFoundDamage() {
+    return replicas.values().stream().anyMatch(PartitionReplica::hasFoundDamage);
   }
 
-  /**
-   * Lets another server lead one of the partitions that this process leads, if it leads too many.
-   * That happens when servers restart one after the other.
-   */
-  private Duration balance() throws IOException {
-    var leaders = all().stream().map(RaftIndex::leader).flatMap(Optional::stream).toList();
-    var own = running().stream().filter(RaftIndex::isLeader).findFirst();
-    boolean isCalm = leaders.equals(lastLeaders) && leaders.size() == all().size();
-    lastLeaders = leaders;
-    if (own.isPresent() && isCalm) {
-      var successor = LeaderBalance.successor(replica, leaders, own.get().responsiveFollowers());
-      if (successor.isPresent()) {
-        own.get().transferLeadership(successor.get());
-      }
+  @Override
+  public Inspection inspect() throws IOException {
+    var found = new Inspection(0, List.of());
+    for (var each : replicas.values()) {
+      found = found.plus(each.inspect());
     }
-    return BALANCE_INTERVAL;
-  }
-
-  /**
-   * Joins partitions that were created without this replica, because it received a snapshot instead
-   * of the entry that split its partition, or joined the index later.
-   */
-  void joinMissed() {
-    for (var each : all()) {
-      // Until then, the updater may still be copying the rows.
-      if (each.hasPassedSplit()) {
-        each.bounds().next().filter(this::isMissing).ifPresent(this::joinLater);
-      }
-    }
-  }
-
-  private boolean isMissing(Partition partition) {
-    var path = folderOf(partition);
-    return Files.notExists(path) || ReplicaResync.isPending(path);
-  }
-
-  private void joinLater(Partition partition) {
-    Thread.ofPlatform()
-        .daemon()
-        .name("index-partition")
-        .start(
-            () -> {
-              try {
-                join(partition);
-              } catch (IOException | RuntimeException e) {
-                LOG.error("partition {}: cannot join it", partition.number(), e);
-              }
-            });
-  }
-
-  /**
-   * Receives the rows of a partition from its other replicas. Until then this one does not vote,
-   * because an empty replica must not help to elect a leader that lacks them too.
-   */
-  private void join(Partition partition) throws IOException {
-    var path = folderOf(partition);
-    synchronized (this) {
-      if (isClosed || !started.add(path)) {
-        return;
-      }
-    }
-    if (Files.notExists(path)) {
-      var part = folder.resolve(partition.group() + ".part");
-      Folders.delete(part);
-      IndexFolder.open(part, replica, partition.group()).close();
-      ReplicaResync.begin(part);
-      Files.move(part, path);
-      Folders.sync(folder);
-    }
-    var joining = starter.orElseThrow().start(path, partition, true);
-    try {
-      awaitCaughtUp(joining);
-    } finally {
-      joining.close();
-    }
-    synchronized (this) {
-      if (isClosed) {
-        return;
-      }
-      ReplicaResync.end(path);
-      add(starter.orElseThrow().start(path, partition, false));
-    }
-    LOG.info("partition {}: joined", partition.number());
-    joinMissed();
-  }
-
-  private void awaitCaughtUp(RaftIndex joining) throws IOException {
-    while (true) {
-      try {
-        joining.awaitCaughtUp();
-        return;
-      } catch (IOException failure) {
-        if (isClosed) {
-          throw failure;
-        }
-        LOG.info("waiting for the other replicas of a partition: {}", failure.getMessage());
-      }
-    }
-  }
-
-  /** Turns copied rows into those of the new partition, unless this was done before. */
-  Partition begin(Path path) throws IOException {
-    var group = UUID.fromString(path.getFileName().toString());
-    try (var copy = IndexFolder.open(path, replica, group);
-        var rows = RocksRowStore.open(copy.rows(), memory)) {
-      if (copy.installedPosition().equals(AppliedPosition.NONE)) {
-        var draft = new Draft(rows.live());
-        PartitionState.begin(draft);
-        // The new log continues from the entry that split the partition.
-        var position = new AppliedPosition(FIRST_TERM, rows.applied().index());
-        rows.write(draft, position);
-        rows.flush();
-        HardState.begin(copy, FIRST_TERM);
-        copy.installedPosition(position);
-      }
-      return PartitionState.boundsOf(rows.live()).own().orElseThrow();
-    }
-  }
-
-  /** Returns the replicas that run. */
-  synchronized List<RaftIndex> running() {
-    return List.copyOf(running);
+    return found;
   }
 
   @Override
   public void close() throws IOException {
-    isClosed = true;
+    synchronized (this) {
+      isClosed = true;
+    }
     trimLoop.close();
-    balanceLoop.close();
-    for (var index : running()) {
-      index.close();
+    for (var each : replicas.values()) {
+      each.close();
     }
   }
 }

@@ -10,7 +10,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +21,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Listing;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upgrade;
@@ -35,7 +35,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.shard.RocksMemory;
-import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * The index replica in this process, standalone or member of a group.
@@ -60,6 +60,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    * identities; empty if this is it.
    */
   private final Optional<RaftIndex> first;
+
+  private final Optional<IndexMembers> members;
+
+  /** Asks the replicas of the first partition; shared by all in this process. */
+  private final Optional<MajorityPoll> settingsPoll;
 
   private final Optional<LeaderCheck> leaderCheck;
   private final Optional<LeaderClient> leaderClient;
@@ -101,7 +106,15 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     this.mirrors = mirrors;
     this.isTrusted = isTrusted;
     this.leaderClient = members.map(IndexMembers::client);
-    this.leaderCheck = leaderClient.map(client -> replica.leaderCheck(client.connections()));
+    this.members = members;
+    this.settingsPoll =
+        first.isPresent()
+            ? first.get().settingsPoll
+            : leaderClient.map(client -> replica.settingsPoll(client.connections()));
+    this.leaderCheck =
+        leaderClient.map(
+            client -> replica.leaderCheck(client.connections(), first.flatMap(_ -> settingsPoll)));
+    first.ifPresent(ofFirst -> leaderClient.orElseThrow().setServers(ofFirst::peers));
     this.features = features;
     this.featureGate = new FeatureLevelGate(this, members, features);
     this.freeSpace = new FreeSpaceGuard(Optional.of(folder.log()), members, this::shrink);
@@ -234,7 +247,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         var partitions =
             first.isPresent()
                 ? first.get().partitions
-                : partitions(path, replicaMembership, memory, splits, config.submitTimeout());
+                : partitions(path, replicaMembership, memory, splits);
         if (partitions.isPresent()) {
           partitions.get().complete(rows.store());
         }
@@ -274,22 +287,29 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
           index.featureGate.start();
           index.freeSpace.start();
           if (partitions.isPresent() && first.isEmpty()) {
-            partitions
-                .get()
-                .startAll(
+            IndexServer.Starter starter =
+                (place, membership, again) ->
+                    open(
+                        place,
+                        membership,
+                        again,
+                        config,
+                        memory,
+                        features,
+                        clock,
+                        new SimpleMeterRegistry(),
+                        failure -> panic.accept(PartitionReplica.recordDamage(place, failure)),
+                        _ -> {},
+                        Optional.of(index));
+            index.startPartitions(
+                new IndexServer(
+                    replicaMembership.replicaId(),
                     index,
-                    (place, partition, again) ->
-                        openPartition(
-                            index,
-                            place,
-                            partition,
-                            again,
-                            replicaMembership,
-                            config,
-                            memory,
-                            features,
-                            clock,
-                            panic));
+                    group(replicaMembership),
+                    replicaMembership.transport(),
+                    config,
+                    clock,
+                    starter));
           }
           return index;
         } catch (IOException | RuntimeException e) {
@@ -308,52 +328,24 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private static Optional<Partitions> partitions(
-      Path path,
-      ReplicaMembership member,
-      RocksMemory memory,
-      Partitions.Observer splits,
-      Duration submitTimeout)
+      Path path, ReplicaMembership member, RocksMemory memory, Partitions.Observer splits)
       throws IOException {
     if (member instanceof ReplicaMembership.Standalone) {
       return Optional.empty();
     }
-    var partitions = new Partitions(path, member.replicaId(), memory, splits, submitTimeout);
-    partitions.clean();
-    return Optional.of(partitions);
+    var folders = new PartitionFolders(path, member.replicaId(), memory, splits);
+    folders.clean();
+    return Optional.of(new Partitions(folders, splits));
   }
 
-  /** Opens the replica of another partition, beside that of the first one. */
-  private static RaftIndex openPartition(
-      RaftIndex first,
-      Path path,
-      Partition partition,
-      boolean resync,
-      ReplicaMembership ofFirst,
-      IndexLimits config,
-      RocksMemory memory,
-      Features features,
-      InstantSource clock,
-      Consumer<Throwable> panic)
-      throws IOException {
-    var self = ofFirst.replicaId();
-    var founders = IndexGroup.of(partition);
-    var membership =
-        founders.peers().stream().anyMatch(peer -> peer.id().equals(self))
-            ? new ReplicaMembership.InitialMember(founders, self, ofFirst.transport())
-            : new ReplicaMembership.JoiningMember(
-                group(ofFirst).of(partition.group()), self, ofFirst.transport());
-    return open(
-        path,
-        membership,
-        resync,
-        config,
-        memory,
-        features,
-        clock,
-        new SimpleMeterRegistry(),
-        panic,
-        _ -> {},
-        Optional.of(first));
+  private void startPartitions(IndexServer server) throws IOException {
+    try {
+      partitions.orElseThrow().startAll(server);
+    } catch (IOException | RuntimeException e) {
+      partitions.orElseThrow().close();
+      throw e;
+    }
+    replica.serve(Kind.INVITATION, partitions.orElseThrow()::accept);
   }
 
   private static IndexGroup group(ReplicaMembership replicaMembership) {
@@ -479,6 +471,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Reads the rows, and for a request to another than the first partition also the settings. */
   private <R> R read(Query<R> query, boolean hasSettings) throws IOException {
+    if (query instanceof Query.MeasurePartition measure) {
+      return typed(query, rows.query(measure).withMembers(groupMembers()));
+    }
     if (first.isEmpty() || !(query instanceof Query.ReadAccessState access)) {
       return rows.query(query);
     }
@@ -600,7 +595,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Forces an election, so that the leader no longer relies on what it knew of this replica. */
   void restartElection() throws IOException {
-    leaderClient.orElseThrow().restartElection();
+    members().restartElection();
   }
 
   /** Returns the replica that leads this partition, as far as this one knows. */
@@ -608,14 +603,29 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return replica.leader();
   }
 
-  /** Returns the followers that can take over, if this replica leads. */
-  Set<String> responsiveFollowers() {
-    return replica.responsiveFollowers();
+  /** Returns the Raft group as this replica knows it. */
+  PartitionUse.Members groupMembers() {
+    return replica.members(bounds().own().map(Partition::replicaIds));
   }
 
-  /** Lets another replica lead this partition. */
-  void transferLeadership(String to) throws IOException {
-    leaderClient.orElseThrow().transferLeadership(RaftPeerId.valueOf(to));
+  /** Returns the members of the Raft group with their addresses. */
+  List<RaftPeer> peers() {
+    return replica.peers();
+  }
+
+  /** Returns the client that changes the Raft group. */
+  IndexMembers members() {
+    return members.orElseThrow();
+  }
+
+  /** Returns true if Ratis has stopped this replica, as it does with one that was removed. */
+  boolean hasStopped() {
+    return replica.hasStopped();
+  }
+
+  /** Returns the replicas of the partitions behind the first one in this process. */
+  Optional<Partitions> otherPartitions() {
+    return partitions;
   }
 
   /**
@@ -623,8 +633,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    */
   void awaitCaughtUp() throws IOException {
     long now = System.nanoTime();
-    rows.awaitApplied(
-        leaderClient.orElseThrow().commitNoOp(clock), now + config.submitTimeout().toNanos());
+    rows.awaitApplied(members().commitNoOp(clock), now + config.submitTimeout().toNanos());
   }
 
   @Override
@@ -661,19 +670,14 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         .orElse(List.of());
   }
 
+  /** Returns false while a new replica waits for its first entry or snapshot. */
+  boolean hasRows() {
+    return rows.applied().index() >= 0;
+  }
+
   /** Returns the Raft group of this partition. */
   UUID group() {
     return folder.group();
-  }
-
-  /** Returns true if this partition, or one whose keys it has taken, has taken those of another. */
-  boolean hasTaken(UUID ended) {
-    return rows.hasTaken(ended);
-  }
-
-  /** Returns true if entries behind the last split are applied. */
-  boolean hasPassedSplit() {
-    return rows.hasPassedSplit();
   }
 
   /** Returns the digests of all partitions of which this process has a replica. */

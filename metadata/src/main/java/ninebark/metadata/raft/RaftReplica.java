@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
+import ninebark.metadata.PartitionUse;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
@@ -66,6 +67,9 @@ final class RaftReplica implements AutoCloseable {
    * #ELECTION_TIMEOUT_MAX}, because it may learn of the split later than they do.
    */
   private static final Duration FIRST_ELECTION_TIMEOUT = Duration.ofMillis(100);
+
+  /** A follower that has not responded for so long counts as offline. */
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
   /** Longer than re-syncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
@@ -244,19 +248,30 @@ final class RaftReplica implements AutoCloseable {
       // Ratis reads these properties when it starts the new group.
       var properties = server.getProperties();
       RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
-      var firstElection = firstElection(membership);
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-          properties, millis(firstElection.toMillis()));
+      var usualMin = RaftServerConfigKeys.Rpc.timeoutMin(properties);
+      var usualMax = RaftServerConfigKeys.Rpc.timeoutMax(properties);
+      var firstElection =
+          hardState.mayVote() ? millis(firstElection(membership).toMillis()) : NEVER;
+      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, firstElection);
       RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-          properties, millis(2 * firstElection.toMillis()));
-      var add =
-          GroupManagementRequest.newAdd(
-              clientId, server.getId(), calls.incrementAndGet(), group, false);
-      var reply = server.groupManagement(add);
-      if (!reply.isSuccess()) {
-        throw new IOException("cannot start the replica of a partition: " + reply);
+          properties, hardState.mayVote() ? firstElection.multiply(2) : NEVER);
+      RaftServerConfigKeys.Rpc.setTimeoutMin(
+          properties, hardState.mayVote() ? millis(ELECTION_TIMEOUT_MIN.toMillis()) : NEVER);
+      RaftServerConfigKeys.Rpc.setTimeoutMax(
+          properties, hardState.mayVote() ? millis(ELECTION_TIMEOUT_MAX.toMillis()) : NEVER);
+      try {
+        var add =
+            GroupManagementRequest.newAdd(
+                clientId, server.getId(), calls.incrementAndGet(), group, false);
+        var reply = server.groupManagement(add);
+        if (!reply.isSuccess()) {
+          throw new IOException("cannot start the replica of a partition: " + reply);
+        }
+        ElectionTimeouts.install(server.getDivision(id), properties);
+      } finally {
+        RaftServerConfigKeys.Rpc.setTimeoutMin(properties, usualMin);
+        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, usualMax);
       }
-      ElectionTimeouts.install(server.getDivision(id), properties);
     }
     var replica =
         new RaftReplica(
@@ -423,16 +438,49 @@ final class RaftReplica implements AutoCloseable {
     return Optional.ofNullable(division.getInfo().getLeaderId()).map(RaftPeerId::toString);
   }
 
-  /** Returns the followers that responded in the last second, if this replica leads. */
-  Set<String> responsiveFollowers() {
-    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-        .filter(each -> each.getLastRpcElapsedTimeMs() < ELECTION_TIMEOUT_MAX.toMillis())
-        .map(each -> RaftPeerId.valueOf(each.getId().getId()).toString())
-        .collect(Collectors.toUnmodifiableSet());
+  /**
+   * Returns the group as this replica knows it; only a leader knows who responds.
+   *
+   * @param wanted ids of the replicas that it should have; empty for any
+   */
+  PartitionUse.Members members(Optional<Set<String>> wanted) {
+    var configuration = division.getRaftConf();
+    var all = new HashSet<String>();
+    configuration.getCurrentPeers().forEach(peer -> all.add(peer.getId().toString()));
+    boolean isSettled =
+        configuration.getPreviousPeers().isEmpty()
+            && configuration.getLogEntryIndex() <= division.getRaftLog().getLastCommittedIndex()
+            && wanted.orElse(all).equals(all);
+    configuration.getPreviousPeers().forEach(peer -> all.add(peer.getId().toString()));
+    var responsive = new HashSet<>(Set.of(division.getId().toString()));
+    for (var each : division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList()) {
+      if (each.getLastRpcElapsedTimeMs() < MAX_SILENCE.toMillis()) {
+        responsive.add(RaftPeerId.valueOf(each.getId().getId()).toString());
+      }
+    }
+    return new PartitionUse.Members(leader().orElse(""), all, responsive, isSettled);
   }
 
-  LeaderCheck leaderCheck(ReplicaConnections connections) {
-    return new LeaderCheck(division, connections, settings());
+  /** Returns the members of the group with their addresses. */
+  List<RaftPeer> peers() {
+    return List.copyOf(division.getRaftConf().getCurrentPeers());
+  }
+
+  /** Returns true if Ratis has stopped this replica, as it does with one that was removed. */
+  boolean hasStopped() {
+    return !division.getInfo().isAlive();
+  }
+
+  /**
+   * @param ofFirst asks the replicas of the first partition; empty if this is one
+   */
+  LeaderCheck leaderCheck(ReplicaConnections connections, Optional<MajorityPoll> ofFirst) {
+    return new LeaderCheck(
+        division, connections, ofFirst.map(poll -> new LeaderCheck.Settings(settings, poll)));
+  }
+
+  MajorityPoll settingsPoll(ReplicaConnections connections) {
+    return new MajorityPoll(division, connections, Kind.SETTINGS);
   }
 
   /** Returns the log with the settings, for another than the first partition. */
@@ -446,14 +494,20 @@ final class RaftReplica implements AutoCloseable {
   }
 
   private void serveOthers() {
-    serve(
-        Kind.TERM,
+    // The log may be locked while a disk is slow.
+    ReplicaService.Handler withSettings =
         _ ->
-            isFirst
-                ? CompletableFuture.completedFuture(LeaderCheck.response(division, settings()))
-                // The log may be locked while a disk is slow.
-                : CompletableFuture.supplyAsync(
-                    () -> LeaderCheck.response(division, settings()), Thread::startVirtualThread));
+            CompletableFuture.supplyAsync(
+                () -> LeaderCheck.response(division, Optional.of(settings)),
+                Thread::startVirtualThread);
+    if (isFirst) {
+      serve(
+          Kind.TERM,
+          _ -> CompletableFuture.completedFuture(LeaderCheck.response(division, Optional.empty())));
+      serve(Kind.SETTINGS, withSettings);
+    } else {
+      serve(Kind.TERM, withSettings);
+    }
     serve(Kind.ENTRY, this::proposeForClient);
   }
 

@@ -13,8 +13,6 @@ import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.EntryFormat;
-import ninebark.metadata.rows.Family;
-import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.IndexStateMachine;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -177,12 +175,14 @@ final class RatisStateMachine extends BaseStateMachine {
       var store = rows.store();
       var decoded = EntryFormat.decode(bytes);
       rows.countLoad(decoded.commands());
+      var before = rows.bounds();
       var outcome =
           switch (IndexStateMachine.evaluate(decoded, store.live())) {
             case IndexStateMachine.Outcome.Evaluated(var replies, var changes) -> {
               if (rows.write(changes, position)) {
                 partitions.orElseThrow().create(store);
-              } else if (changes.isChanged(Family.SYSTEM, RowKeys.PARTITION)) {
+              } else if (rows.bounds().hasEnded() != before.hasEnded()
+                  || !rows.bounds().next().equals(before.next())) {
                 partitions.orElseThrow().merging(rows.bounds());
               }
               yield new EntryOutcome.Replies(replies, began - received, System.nanoTime() - began);
@@ -314,7 +314,6 @@ final class RatisStateMachine extends BaseStateMachine {
       getLifeCycle().startAndTransition(() -> {}, IOException.class);
       if (partitions.isPresent()) {
         partitions.get().complete(rows.store());
-        partitions.get().joinMissed();
       }
     } catch (IOException | RuntimeException e) {
       panic.accept(new IllegalStateException("cannot install a snapshot of the index", e));

@@ -1,16 +1,19 @@
 package ninebark.metadata.raft;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upgrade;
+import org.apache.ratis.protocol.RaftPeer;
 
 /**
  * The index for a process without a replica: batches commands into log entries and sends them to
@@ -22,6 +25,7 @@ import ninebark.metadata.Upgrade;
 public final class RemoteIndex implements PartitionClient {
   private final IndexLimits config;
   private final LeaderClient client;
+  private final IndexMembers members;
   private final CommandBatcher batcher;
   private final FeatureLevelGate featureGate;
   private final FreeSpaceGuard freeSpace;
@@ -41,7 +45,7 @@ public final class RemoteIndex implements PartitionClient {
     this.client = client;
     this.metrics = new IndexMetrics(registry);
     this.batcher = new CommandBatcher(config, clock, UUID.randomUUID(), client::propose, metrics);
-    var members = new IndexMembers(group, client);
+    this.members = new IndexMembers(group, client);
     this.featureGate = new FeatureLevelGate(this, Optional.of(members), features);
     this.freeSpace = new FreeSpaceGuard(Optional.empty(), Optional.of(members), _ -> {});
     this.queryBatcher = new QueryBatcher(client, metrics);
@@ -72,11 +76,39 @@ public final class RemoteIndex implements PartitionClient {
       InstantSource clock,
       MeterRegistry registry)
       throws IOException {
+    return new RemoteIndex(
+            config, group, LeaderClient.open(group, transport), features, clock, registry)
+        .started();
+  }
+
+  /**
+   * Connects to another partition than the first one.
+   *
+   * @param servers returns those of the index, on which the partition is searched too
+   */
+  static RemoteIndex connect(
+      IndexGroup group,
+      Supplier<List<RaftPeer>> servers,
+      IndexTransport transport,
+      IndexLimits config,
+      InstantSource clock)
+      throws IOException {
     var client = LeaderClient.open(group, transport);
-    var index = new RemoteIndex(config, group, client, features, clock, registry);
-    index.featureGate.start();
-    index.freeSpace.start();
-    return index;
+    client.setServers(servers);
+    return new RemoteIndex(
+            config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry())
+        .started();
+  }
+
+  private RemoteIndex started() {
+    featureGate.start();
+    freeSpace.start();
+    return this;
+  }
+
+  /** Returns the members of the group as they were at most half a minute ago. */
+  List<RaftPeer> peers() {
+    return members.lastSeen();
   }
 
   @Override

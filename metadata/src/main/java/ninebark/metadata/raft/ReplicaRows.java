@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
@@ -184,31 +183,6 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     return splits;
   }
 
-  /** Returns true if entries behind the last split are applied. */
-  boolean hasPassedSplit() {
-    long stamp = lock.readLock();
-    try {
-      var split =
-          closed
-              ? Optional.<byte[]>empty()
-              : store.live().get(Family.SYSTEM, RowKeys.SPLIT_POSITION);
-      return split.isEmpty()
-          || NumbersRow.decode(RowKeys.SPLIT_POSITION, split.get(), 2)[1] < applied().index();
-    } finally {
-      lock.unlockRead(stamp);
-    }
-  }
-
-  /** Returns true if this partition has the keys of one that has ended. */
-  boolean hasTaken(UUID group) {
-    long stamp = lock.readLock();
-    try {
-      return !closed && store.live().get(Family.SYSTEM, RowKeys.takenPartition(group)).isPresent();
-    } finally {
-      lock.unlockRead(stamp);
-    }
-  }
-
   PartitionBounds bounds() {
     return bounds;
   }
@@ -304,7 +278,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
         query instanceof Query.FindMiddle(boolean byLoad)
             ? (byLoad ? load.middle().filter(range::contains) : middle(range))
             : new PartitionUse(
-                folder.replica(),
+                PartitionUse.Members.alone(folder.replica()),
                 store.count(Family.OBJECTS) + store.count(Family.VERSIONS),
                 store.bytes(),
                 load.requestsPerMinute(),

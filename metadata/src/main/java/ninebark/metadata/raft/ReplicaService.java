@@ -53,7 +53,11 @@ final class ReplicaService implements GrpcServices.Customizer {
     /** An entry for the log. */
     ENTRY(8),
     /** The replica's term, for a leader that makes sure that it still leads. */
-    TERM(8);
+    TERM(8),
+    /** The same with {@link SettingsLog#newestChange}, from a replica of the first partition. */
+    SETTINGS(8),
+    /** A partition of which the server should have a replica; sent to that of the first one. */
+    INVITATION(8);
 
     /** Maximum requests of one client that have no response yet. */
     final int limit;

@@ -20,6 +20,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.shard.RocksMemory;
+import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -144,7 +145,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     }
   }
 
-  private static boolean isDamage(Throwable failure) {
+  static boolean isDamage(Throwable failure) {
     for (var cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DamagedIndexException) {
         return true;
@@ -228,22 +229,25 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
    * one is queried itself.
    */
   static void requireHealthyMajority(ReplicaMembership replicaMembership) throws IOException {
-    var self = replicaMembership.replicaId();
     try (var members = members(replicaMembership)) {
-      var all = members.list();
-      long committed = all.stream().mapToLong(IndexMembers.Member::committedIndex).max().orElse(-1);
-      var healthy =
-          all.stream()
-              .filter(member -> !member.id().equals(self))
-              .filter(member -> member.committedIndex() >= committed - MAX_LAG_ENTRIES)
-              .filter(member -> member.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
-              .map(IndexMembers.Member::id)
-              .filter(id -> isHealthy(members, id))
-              .toList();
-      if (healthy.size() <= all.size() / 2) {
-        throw new IOException(
-            "found " + all.size() + " replicas, of which only these are healthy: " + healthy);
-      }
+      requireHealthyMajority(members, replicaMembership.replicaId());
+    }
+  }
+
+  static void requireHealthyMajority(IndexMembers members, String self) throws IOException {
+    var all = members.list();
+    long committed = all.stream().mapToLong(IndexMembers.Member::committedIndex).max().orElse(-1);
+    var healthy =
+        all.stream()
+            .filter(member -> !member.id().equals(self))
+            .filter(member -> member.committedIndex() >= committed - MAX_LAG_ENTRIES)
+            .filter(member -> member.sinceLastResponse().compareTo(MAX_SILENCE) < 0)
+            .map(IndexMembers.Member::id)
+            .filter(id -> isHealthy(members, id))
+            .toList();
+    if (healthy.size() <= all.size() / 2) {
+      throw new IOException(
+          "found " + all.size() + " replicas, of which only these are healthy: " + healthy);
     }
   }
 
@@ -357,7 +361,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   @Override
   public boolean hasFoundDamage() {
-    return withReplica(RaftIndex::hasFoundDamage);
+    return withReplica(
+        index ->
+            index.hasFoundDamage()
+                || index.otherPartitions().filter(Partitions::hasFoundDamage).isPresent());
   }
 
   @Override
@@ -375,6 +382,11 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     return withReplica(RaftIndex::others);
   }
 
+  /** Returns the servers of the index. */
+  List<RaftPeer> peers() {
+    return withReplica(RaftIndex::peers);
+  }
+
   @Override
   public void copyRows(Path into) throws IOException {
     var _ =
@@ -386,11 +398,18 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   }
 
   /**
-   * Inspects the replica's files. If two inspections in a row find damage, the replica is re-synced
-   * from the others. Without others, the next start restores it from a mirror.
+   * Inspects the files of all replicas in this process. If two inspections in a row find damage,
+   * the replica is re-synced from the others. Without others, the next start restores it from a
+   * mirror.
    */
   @Override
   public Inspection inspect() throws IOException {
+    var found = inspectFirst();
+    var others = withReplica(RaftIndex::otherPartitions);
+    return others.isEmpty() ? found : found.plus(others.get().inspect());
+  }
+
+  private Inspection inspectFirst() throws IOException {
     var found = withReplica(RaftIndex::inspect);
     if (found.damage().isEmpty() || state != State.HEALTHY) {
       return found;

@@ -14,9 +14,9 @@ import org.apache.ratis.server.protocol.TermIndex;
  * committed or not.
  *
  * <p>The servers of the other partitions have replicas of the first one, too. A leader there asks a
- * majority for its newest change, together with the question whether it still leads. A committed
- * change is in the log of at least one member of each majority. So if the leader's own replica has
- * applied the newest one, its rows have all settings that were acknowledged before.
+ * majority of them for its newest change, while it asks whether it still leads. A committed change
+ * is in the log of at least one member of each majority. So if the leader's own replica has applied
+ * the newest one, its rows have all settings that were acknowledged before.
  *
  * <p>Threads: safe.
  */
@@ -82,6 +82,11 @@ final class SettingsLog {
               && EntryFormat.mayChangeSettings(
                   entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer()));
     }
+  }
+
+  /** Returns true if the first partition's group has these members. */
+  boolean hasMembers(GroupMembers others) {
+    return members.get().equals(others);
   }
 
   /** Returns true if these replicas are a majority of the first partition's group. */

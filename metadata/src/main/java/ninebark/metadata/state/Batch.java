@@ -204,6 +204,12 @@ final class Batch {
     state = state.withLastPartition(Math.max(state.lastPartition(), next.number()));
   }
 
+  /** Stores other replicas of this partition. */
+  void place(Partition own) {
+    bounds = Optional.of(new PartitionBounds(Optional.of(own), bounds().next()));
+    saveBounds(RowKeys.PARTITION, bounds.get());
+  }
+
   /** Lets the partition before this one have its keys. */
   void end() {
     bounds = Optional.of(new PartitionBounds(bounds().own(), bounds().next(), true));

@@ -79,9 +79,21 @@ public final class PartitionState {
           "the new partition needs a number of the first one, which is above that of this one");
     }
     long number = bounds.own().isEmpty() ? batch.nextPartition() : split.number();
-    var created = new Partition(number, split.group(), split.replicas(), split.from());
+    var replicas = bounds.own().map(Partition::replicas).orElse(split.replicas());
+    var created = new Partition(number, split.group(), replicas, split.from());
     batch.split(created);
     return new Reply.SplitPartition.Split(created);
+  }
+
+  static Reply place(Batch batch, Command.PlacePartition place) {
+    var bounds = batch.bounds();
+    if (!bounds.contains(place.partition().from())) {
+      return new Reply.Moved(bounds.referral());
+    }
+    if (bounds.own().equals(Optional.of(place.partition())) && !place.replicas().isEmpty()) {
+      batch.place(place.partition().withReplicas(place.replicas()));
+    }
+    return new Reply.Done();
   }
 
   /**

@@ -104,6 +104,7 @@ final class RootState {
       case Command.SaveReencoding(var reencoding) -> done(() -> saveReencoding(reencoding));
       case Command.TrimPartition(int limit) -> PartitionTrim.evaluate(batch, limit);
       case Command.SplitPartition split -> PartitionState.split(batch, split);
+      case Command.PlacePartition place -> PartitionState.place(batch, place);
       case Command.EndPartition(var group) -> EndedPartition.end(batch, group);
       case Command.TakePartition(var group, var ended) -> takePartition(group, ended);
       case Command.CollectShare collect -> QuotaShares.collect(batch, collect);

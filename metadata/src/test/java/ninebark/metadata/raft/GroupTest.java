@@ -136,8 +136,12 @@ class GroupTest {
       var successor =
           TestGroup.await(
               "a follower that responds",
-              () -> leader.responsiveFollowers().stream().findFirst().orElse(null));
-      leader.transferLeadership(successor);
+              () ->
+                  leader.groupMembers().responsive().stream()
+                      .filter(id -> !group.replica(id).isLeader())
+                      .findFirst()
+                      .orElse(null));
+      leader.members().transferLeadership(successor);
       TestGroup.await("the new leader", () -> group.replica(successor).isLeader() ? true : null);
       assertThat(body(group.replica("r1"), bucket, "key")).isEqualTo("body");
     }

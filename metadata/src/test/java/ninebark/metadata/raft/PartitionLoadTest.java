@@ -29,7 +29,14 @@ class PartitionLoadTest {
   private SplitReason reason() {
     long requests = 60L * SplitLimits.DEFAULT.maxRequestsPerSecond() + 1;
     return SplitReason.of(
-        new PartitionUse("r1", 1, 1, requests, load.hottest(), true, Optional.empty()),
+        new PartitionUse(
+            PartitionUse.Members.alone("r1"),
+            1,
+            1,
+            requests,
+            load.hottest(),
+            true,
+            Optional.empty()),
         SplitLimits.DEFAULT);
   }
 

@@ -261,10 +261,12 @@ class PartitionSplitTest {
       var all = new ArrayList<>(List.of(replica));
       replica.others().forEach(other -> all.add((RaftIndex) other));
       for (var each : all) {
-        var successor = each.responsiveFollowers().stream().findFirst();
+        var members = each.groupMembers();
+        var successor =
+            members.responsive().stream().filter(id -> !id.equals(members.leader())).findFirst();
         if (each.isLeader() && successor.isPresent()) {
           try {
-            each.transferLeadership(successor.get());
+            each.members().transferLeadership(successor.get());
           } catch (IOException refused) {
             System.out.println("the leader stays: " + refused.getMessage());
           }

@@ -142,7 +142,7 @@ class PartitionedIndexTest {
       if (query instanceof Query.MeasurePartition) {
         return (R)
             new PartitionUse(
-                "",
+                PartitionUse.Members.alone(""),
                 0,
                 0,
                 0,

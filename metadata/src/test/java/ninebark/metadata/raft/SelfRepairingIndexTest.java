@@ -58,14 +58,14 @@ class SelfRepairingIndexTest {
     }
   }
 
-  private static Path largest(Path place, String glob) throws Exception {
+  static Path largest(Path place, String glob) throws Exception {
     return TestGroup.files(place, glob).stream()
         .filter(file -> !file.toString().contains("checkpoints"))
         .max(java.util.Comparator.comparingLong(file -> file.toFile().length()))
         .orElseThrow();
   }
 
-  private static void damage(Path file) throws IOException {
+  static void damage(Path file) throws IOException {
     var bytes = Files.readAllBytes(file);
     int end = bytes.length;
     while (bytes[end - 1] == 0) {

@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -117,7 +116,8 @@ class SplitRecoveryTest {
       throws IOException {
     try (var index = IndexFolder.open(path, "r1", GROUP);
         var rows = ReplicaRows.open(index, memory)) {
-      var partitions = new Partitions(path, "r1", memory, observer, Duration.ofMinutes(1));
+      var folders = new PartitionFolders(path, "r1", memory, observer);
+      var partitions = new Partitions(folders, observer);
       partitions.complete(rows.store());
       for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
         var store = rows.store();
@@ -130,10 +130,9 @@ class SplitRecoveryTest {
           rows.flush();
         }
       }
-      var next = path.resolve("partitions").resolve(NEXT.toString());
-      var partition = partitions.begin(next);
-      observer.completed(Partitions.Step.BEGUN);
-      assertThat(partitions.begin(next)).isEqualTo(partition);
+      var next = folders.of(NEXT);
+      var partition = folders.begin(NEXT).orElseThrow();
+      assertThat(folders.begin(NEXT)).contains(partition);
       try (var created = RocksRowStore.open(next.resolve("rows"), memory)) {
         checkOwners(rows, created, partition);
         return new Outcome(rows.stateHash(), StateHash.of(created.live()));

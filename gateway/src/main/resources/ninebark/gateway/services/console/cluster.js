@@ -317,6 +317,7 @@ function Partitions({partitions}) {
     <${Table} caption="Index partitions" rows=${partitions.map(one => ({...one, key: one.number}))} columns=${[
       {name: 'partition', of: one => one.number},
       {name: 'leader', of: one => one.leader},
+      {name: 'replicas', of: one => one.replicas},
       {name: 'objects', number: true, of: one => number(one.objects)},
       {name: 'size', number: true, of: one => bytes(one.bytes)},
       {name: 'requests', number: true, of: one => `${number(one.requestsPerSecond)}/s`},

@@ -1,0 +1,197 @@
+package ninebark.metadata.raft;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import ninebark.metadata.Partition;
+import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.Partitions.Step;
+import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.metadata.rocks.RocksRowStore;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RecordRow;
+import ninebark.metadata.rows.RowKeys;
+import ninebark.metadata.state.Draft;
+import ninebark.metadata.state.PartitionState;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.shard.RocksMemory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The folders of the partitions behind the first one on this server.
+ *
+ * <pre>
+ * partitions/GROUP/         folder of a replica, see {@link IndexFolder}
+ * partitions/GROUP.part/    being created or deleted; useless after a crash
+ * former-partitions/GROUP   empty: this server had a replica, and has deleted it
+ * </pre>
+ *
+ * <p>Invariant: a deleted replica never votes again as if it were new, also if the log replays its
+ * split. Two such replicas could elect a second leader. Threads: safe.
+ */
+final class PartitionFolders {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionFolders.class);
+
+  /**
+   * Term of the rows with which a new partition begins. Ratis does not count the votes of replicas
+   * with an empty log, whose term is 0.
+   */
+  private static final long FIRST_TERM = 1;
+
+  private final Path folder;
+  private final Path former;
+  private final String replica;
+  private final RocksMemory memory;
+  private final Partitions.Observer observer;
+
+  /**
+   * @param path folder of the first partition's replica
+   * @param replica its id, which those of the other partitions have too
+   */
+  PartitionFolders(Path path, String replica, RocksMemory memory, Partitions.Observer observer) {
+    this.folder = path.resolve("partitions");
+    this.former = path.resolve("former-partitions");
+    this.replica = replica;
+    this.memory = memory;
+    this.observer = observer;
+  }
+
+  Path of(UUID group) {
+    return folder.resolve(group.toString());
+  }
+
+  private Path unfinished(UUID group) {
+    return folder.resolve(group + ".part");
+  }
+
+  private boolean wasDeleted(UUID group) {
+    return Files.exists(former.resolve(group.toString()));
+  }
+
+  /** Deletes what a crash left behind. Must be called before the log is read. */
+  void clean() throws IOException {
+    if (Files.exists(folder)) {
+      try (var unfinished = Files.newDirectoryStream(folder, "*.part")) {
+        for (var each : unfinished) {
+          Folders.delete(each);
+        }
+      }
+    }
+  }
+
+  /** Returns the groups that have a folder. */
+  List<UUID> list() throws IOException {
+    var groups = new ArrayList<UUID>();
+    if (Files.exists(folder)) {
+      try (var partitions = Files.newDirectoryStream(folder)) {
+        for (var each : partitions) {
+          // A partition may be split just now.
+          if (!each.toString().endsWith(".part")) {
+            groups.add(UUID.fromString(each.getFileName().toString()));
+          }
+        }
+      }
+    }
+    return groups;
+  }
+
+  /**
+   * Creates the folder of the partition that the last applied entry split from these rows. Returns
+   * when it is durable.
+   *
+   * @return its group; empty if this server needs no new folder
+   */
+  synchronized Optional<UUID> copy(RocksRowStore rows) throws IOException {
+    var row = rows.live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
+    var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
+    var group = created.group();
+    if (!created.replicaIds().contains(replica) || Files.exists(of(group)) || wasDeleted(group)) {
+      return Optional.empty();
+    }
+    long start = System.nanoTime();
+    var part = unfinished(group);
+    Folders.delete(part);
+    try (var copy = IndexFolder.open(part, replica, group)) {
+      rows.checkpoint(copy.rows());
+      try (var files = Files.newDirectoryStream(copy.rows())) {
+        for (var file : files) {
+          Folders.sync(file);
+        }
+      }
+      Folders.sync(copy.rows());
+    }
+    Folders.sync(part);
+    observer.completed(Step.COPIED);
+    finish(group);
+    observer.completed(Step.CREATED);
+    LOG.info(
+        "partition {}: copied its rows within {} ms",
+        created.number(),
+        (System.nanoTime() - start) / 1_000_000);
+    return Optional.of(group);
+  }
+
+  /** Creates the folder of a replica that receives its rows from the others, unless it exists. */
+  synchronized void createEmpty(UUID group) throws IOException {
+    if (Files.notExists(of(group))) {
+      var part = unfinished(group);
+      Folders.delete(part);
+      IndexFolder.open(part, replica, group).close();
+      if (wasDeleted(group)) {
+        ReplicaResync.begin(part);
+      }
+      finish(group);
+    }
+  }
+
+  private void finish(UUID group) throws IOException {
+    Files.move(unfinished(group), of(group));
+    Folders.sync(folder);
+    Folders.sync(folder.toAbsolutePath().getParent());
+  }
+
+  /**
+   * Turns copied rows into those of the new partition, unless this was done before.
+   *
+   * @return empty if the rows are not those of the split: then the log or a snapshot names the
+   *     members
+   */
+  Optional<Partition> begin(UUID group) throws IOException {
+    try (var copy = IndexFolder.open(of(group), replica, group)) {
+      if (ReplicaRows.areMissing(copy) || copy.installedPosition().term() > FIRST_TERM) {
+        return Optional.empty();
+      }
+      try (var opened = ReplicaRows.open(copy, memory)) {
+        var rows = opened.store();
+        if (copy.installedPosition().equals(AppliedPosition.NONE)
+            && !rows.applied().equals(AppliedPosition.NONE)) {
+          var draft = new Draft(rows.live());
+          PartitionState.begin(draft);
+          // The new log continues from the entry that split the partition.
+          var position = new AppliedPosition(FIRST_TERM, rows.applied().index());
+          rows.write(draft, position);
+          rows.flush();
+          HardState.begin(copy, FIRST_TERM);
+          copy.installedPosition(position);
+          observer.completed(Step.BEGUN);
+        }
+        return PartitionState.boundsOf(rows.live()).own();
+      }
+    }
+  }
+
+  /** Deletes the folder of a closed replica. */
+  void delete(UUID group) throws IOException {
+    Files.createDirectories(former);
+    Folders.write(former.resolve(group.toString()), "");
+    Folders.sync(former.toAbsolutePath().getParent());
+    Files.move(of(group), unfinished(group));
+    Folders.sync(folder);
+    Folders.delete(unfinished(group));
+  }
+}
