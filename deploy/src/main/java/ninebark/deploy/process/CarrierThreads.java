@@ -46,7 +46,12 @@ public final class CarrierThreads {
         boolean canRun = canRun();
         int mounted = scheduler.getMountedVirtualThreadCount();
         if (!canRun) {
-          scheduler.setParallelism(Math.clamp(2L * mounted, usualCount, MAX_CARRIERS));
+          // Carriers that wait for a sync do not count as mounted, but the limit includes them.
+          long needed = (long) scheduler.getPoolSize() + mounted;
+          scheduler.setParallelism(Math.clamp(needed, usualCount, MAX_CARRIERS));
+          // Only a task in an almost empty queue starts a carrier, and a new thread has another
+          // queue.
+          Thread.ofPlatform().daemon().start(() -> Thread.startVirtualThread(() -> {}));
         } else if (scheduler.getParallelism() > usualCount) {
           // Some carriers may still wait.
           scheduler.setParallelism(Math.min(scheduler.getParallelism(), usualCount + mounted));

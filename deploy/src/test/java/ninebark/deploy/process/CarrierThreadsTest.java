@@ -2,6 +2,7 @@ package ninebark.deploy.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,25 @@ class CarrierThreadsTest {
 
   @Test
   void virtual_threads_run_though_all_their_carriers_wait_for_a_class()
-      throws InterruptedException {
+      throws IOException, InterruptedException {
+    // The JVM replaces carriers that wait for a pipe or a sync, but still counts them as its
+    // threads.
+    var silent = new ArrayList<Process>();
+    try {
+      for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
+        var process = new ProcessBuilder("cat").start();
+        silent.add(process);
+        Thread.startVirtualThread(() -> process.inputReader().lines().forEach(System.out::println));
+      }
+      var ran = Thread.startVirtualThread(() -> {});
+      ran.join();
+      loadSlowly();
+    } finally {
+      silent.forEach(process -> process.toHandle().destroy());
+    }
+  }
+
+  private static void loadSlowly() throws InterruptedException {
     CarrierThreads.watch();
     var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
     var loading = new ArrayList<Thread>();
