@@ -24,6 +24,8 @@
   </logger>
 
   <logger name="org.apache.ratis" level="WARN"/>
+  <!-- It repeats failures that its client gets, also those of a search for a partition. -->
+  <logger name="org.apache.ratis.grpc.server.GrpcAdminProtocolService" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.apache.kafka" level="ERROR"/>
 

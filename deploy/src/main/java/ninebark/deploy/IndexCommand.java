@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,9 +23,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
-import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexMembers;
-import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.PartitionedIndex;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -115,7 +112,7 @@ final class IndexCommand extends CommandGroup {
   void add(@CommandLine.Mixin ClusterOption cluster, @CommandLine.Mixin NewReplica added)
       throws IOException, ConfigException, InterruptedException {
     var peer = added.replica().peer();
-    change(cluster, List.of(peer), members -> members.add(peer), ids -> ids.contains(peer.id()));
+    change(cluster, members -> members.add(peer), ids -> ids.contains(peer.id()));
   }
 
   @Command(name = "remove", description = "Remove a replica, which may be offline.")
@@ -123,7 +120,7 @@ final class IndexCommand extends CommandGroup {
       @CommandLine.Mixin ClusterOption cluster,
       @Parameters(paramLabel = "NAME", description = "The replica to remove.") String removed)
       throws IOException, ConfigException, InterruptedException {
-    change(cluster, List.of(), members -> members.remove(removed), ids -> !ids.contains(removed));
+    change(cluster, members -> members.remove(removed), ids -> !ids.contains(removed));
   }
 
   @Command(name = "move", description = "Replace a replica by a new one.")
@@ -140,7 +137,6 @@ final class IndexCommand extends CommandGroup {
     var peer = added.replica().peer();
     change(
         cluster,
-        List.of(peer),
         members -> members.replace(removed, peer),
         ids -> ids.contains(peer.id()) && !ids.contains(removed));
   }
@@ -153,19 +149,16 @@ final class IndexCommand extends CommandGroup {
    * Changes the servers of the index, and waits until the partitions are spread over them. If that
    * was interrupted, the same command or the background leader moves those that are left.
    */
-  private void change(
-      ClusterOption cluster, List<IndexPeer> added, Change change, Predicate<List<String>> isDone)
+  private void change(ClusterOption cluster, Change change, Predicate<List<String>> isDone)
       throws IOException, ConfigException, InterruptedException {
     var replicas = cluster.replicas();
-    var known = new ArrayList<>(new IndexGroup(replicas.group().id(), added).replicas());
-    known.addAll(replicas.group().replicas());
     try (var index = cluster.index();
         var members = replicas.members()) {
       var ids = members.list().stream().map(IndexMembers.Member::id).toList();
       if (index.partitions().size() == 1 || !isDone.test(ids)) {
         change.of(members);
       }
-      var balancer = new PartitionBalancer(index, known, replicas::members);
+      var balancer = new PartitionBalancer(index, replicas.group().id(), replicas::members);
       while (true) {
         var rows = cluster.partitions(index).partitions();
         var moved = balancer.moveReplica(rows);
@@ -176,6 +169,17 @@ final class IndexCommand extends CommandGroup {
         Thread.sleep(POLL_INTERVAL);
       }
       print(members);
+      requireMoved(cluster.partitions(index).partitions());
+    }
+  }
+
+  private static void requireMoved(List<PartitionList.Row> rows) throws IOException {
+    for (var row : rows) {
+      if (!rows.getFirst().use().members().all().containsAll(row.use().members().all())) {
+        throw new IOException(
+            "partition %d is still on %s. Free space on another replica, and repeat the command"
+                .formatted(row.number(), row.replicas()));
+      }
     }
   }
 
@@ -220,9 +224,7 @@ final class IndexCommand extends CommandGroup {
       var from = at == null ? middle(index) : position(index, at);
       var created =
           PartitionSplit.at(
-              from,
-              index,
-              new PartitionBalancer(index, replicas.group().replicas(), replicas::members));
+              from, index, new PartitionBalancer(index, replicas.group().id(), replicas::members));
       report(
           "partition %d has the keys from %s on"
               .formatted(created.number(), PartitionList.name(index, created.from())));

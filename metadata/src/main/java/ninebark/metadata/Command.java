@@ -277,8 +277,8 @@ public sealed interface Command<R extends Reply> {
    * and its replicas create theirs from the rows that they have.
    *
    * @param group id of the new Raft group; a repeated command with the same one changes nothing
-   * @param replicas those of the new partition, if the first one is split, which all servers have.
-   *     Any other partition passes on its own
+   * @param replicas the members of this partition's group: any majority of them may be the only
+   *     ones that apply this entry. Refused if the partition should have others by now
    * @param number {@link Partition#number} of the new partition, which only the first one can
    *     assign: see {@link AssignPartitionNumber}. 0 until then
    */

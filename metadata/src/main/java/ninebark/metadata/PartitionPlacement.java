@@ -7,7 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 import ninebark.metadata.Partition.Replica;
 
 /**
@@ -16,24 +17,37 @@ import ninebark.metadata.Partition.Replica;
  */
 public final class PartitionPlacement {
   /** Up to so many servers, each has all partitions: their number says how many may fail. */
-  public static final int MAX_FULL_REPLICAS = 5;
+  private static final int MAX_FULL_REPLICAS = 5;
 
   /** Replicas of a partition if there are more servers. */
   private static final int SPREAD_REPLICAS = 3;
 
-  private final List<Replica> servers;
-  private final Set<String> online;
+  /**
+   * A server of the index.
+   *
+   * @param freeBytes that its device can store; empty if the server is offline
+   */
+  public record Server(Replica replica, OptionalLong freeBytes) {
+    public boolean isOnline() {
+      return freeBytes.isPresent();
+    }
+  }
+
+  private final List<Server> servers;
   private final List<Partition> partitions;
+  private final ToLongFunction<Partition> bytes;
   private final Map<String, Integer> partitionCounts = new HashMap<>();
 
   /**
    * @param servers all of the index
-   * @param online ids of those that can take a replica
    * @param partitions all but the first one
+   * @param bytes returns the size of a partition
    */
-  public PartitionPlacement(List<Replica> servers, Set<String> online, List<Partition> partitions) {
-    this.servers = servers.stream().sorted(Comparator.comparing(Replica::id)).toList();
-    this.online = Set.copyOf(online);
+  public PartitionPlacement(
+      List<Server> servers, List<Partition> partitions, ToLongFunction<Partition> bytes) {
+    this.servers =
+        servers.stream().sorted(Comparator.comparing(each -> each.replica.id())).toList();
+    this.bytes = bytes;
     this.partitions = List.copyOf(partitions);
     for (var partition : partitions) {
       partition.replicas().forEach(each -> partitionCounts.merge(each.id(), 1, Integer::sum));
@@ -47,24 +61,6 @@ public final class PartitionPlacement {
     return serverCount <= MAX_FULL_REPLICAS ? serverCount : SPREAD_REPLICAS;
   }
 
-  /** Returns the replicas of a partition that is split from the first one. */
-  public List<Replica> ofNewPartition() {
-    var chosen = new ArrayList<Replica>();
-    var left = new ArrayList<>(servers);
-    while (chosen.size() < replicaCount(servers.size())) {
-      var best =
-          left.stream()
-              .min(
-                  Comparator.<Replica, Boolean>comparing(each -> !online.contains(each.id()))
-                      .thenComparingLong(each -> countInAz(chosen, each))
-                      .thenComparingInt(this::partitionCount))
-              .orElseThrow();
-      left.remove(best);
-      chosen.add(best);
-    }
-    return chosen;
-  }
-
   /**
    * Returns the most urgent change of one replica; empty if none helps. First come replicas on
    * servers that were removed, then the number of replicas, their AZs, and the number of partitions
@@ -72,7 +68,7 @@ public final class PartitionPlacement {
    * offline, a replica only moves if it must.
    */
   public Optional<Command.PlacePartition> next() {
-    boolean areAllOnline = servers.stream().allMatch(each -> online.contains(each.id()));
+    boolean areAllOnline = servers.stream().allMatch(Server::isOnline);
     var best = new long[4];
     Optional<Command.PlacePartition> found = Optional.empty();
     for (var partition : partitions) {
@@ -102,10 +98,12 @@ public final class PartitionPlacement {
     kept.add(partition.replicas());
     var present = partition.replicaIds();
     for (var joiner : servers) {
-      if (online.contains(joiner.id()) && !present.contains(joiner.id())) {
+      // A full device would stop the first partition, too. Compactions need as much again.
+      boolean hasRoom = joiner.freeBytes.orElse(0) > 2 * bytes.applyAsLong(partition);
+      if (hasRoom && !present.contains(joiner.replica.id())) {
         for (var others : kept) {
           var replicas = new ArrayList<>(others);
-          replicas.add(joiner);
+          replicas.add(joiner.replica);
           changes.add(replicas);
         }
       }
@@ -118,7 +116,7 @@ public final class PartitionPlacement {
     var cost = new long[4];
     cost[1] = Math.abs(replicas.size() - replicaCount(servers.size()));
     for (var replica : replicas) {
-      cost[0] += servers.stream().anyMatch(each -> each.id().equals(replica.id())) ? 0 : 1;
+      cost[0] += servers.stream().anyMatch(each -> each.replica.id().equals(replica.id())) ? 0 : 1;
       cost[2] += countInAz(replicas, replica);
       cost[3] += partitionCount(replica) - (partition.replicas().contains(replica) ? 1 : 0);
     }

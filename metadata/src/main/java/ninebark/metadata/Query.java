@@ -496,4 +496,7 @@ public sealed interface Query<R> {
    * Returns the bytes that the queried replica's device can store before its reserve is reached.
    */
   record ReadReplicaFreeSpace() implements Query<Long> {}
+
+  /** Returns the AZ in the queried replica's own configuration. */
+  record ReadReplicaAz() implements Query<String> {}
 }

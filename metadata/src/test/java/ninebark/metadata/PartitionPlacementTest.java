@@ -6,12 +6,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.metadata.Partition.Replica;
+import ninebark.metadata.PartitionPlacement.Server;
 import ninebark.metadata.PartitionUse.Members;
 import org.junit.jupiter.api.Test;
 
@@ -39,10 +41,20 @@ class PartitionPlacementTest {
     return partitions;
   }
 
+  private static List<Server> withRoom(List<Replica> servers, Set<String> online, long freeBytes) {
+    return servers.stream()
+        .map(
+            each ->
+                new Server(
+                    each,
+                    online.contains(each.id()) ? OptionalLong.of(freeBytes) : OptionalLong.empty()))
+        .toList();
+  }
+
   /** Makes all changes, and returns their number. */
   private static int settle(List<Replica> servers, Set<String> online, List<Partition> partitions) {
     for (int count = 0; ; count++) {
-      var change = new PartitionPlacement(servers, online, partitions).next();
+      var change = new PartitionPlacement(withRoom(servers, online, 3), partitions, _ -> 1).next();
       if (change.isEmpty()) {
         return count;
       }
@@ -109,9 +121,20 @@ class PartitionPlacementTest {
   }
 
   @Test
-  void a_new_partition_gets_the_emptiest_servers_that_are_online() {
-    var placement = new PartitionPlacement(servers(6), ids(servers(5)), partitions(1, servers(3)));
-    assertThat(ids(placement.ofNewPartition())).containsOnly("r3", "r4", "r2");
+  void a_partition_that_begins_on_all_servers_stays_on_the_emptiest() {
+    var partitions = partitions(2, servers(6));
+    partitions.set(0, partitions.getFirst().withReplicas(servers(3)));
+    assertThat(settle(servers(6), ids(servers(6)), partitions)).isEqualTo(3);
+    assertThat(partitions.getLast().replicaIds()).containsOnly("r3", "r4", "r5");
+  }
+
+  @Test
+  void a_server_needs_twice_the_size_of_a_partition_free() {
+    var servers = withRoom(servers(6), ids(servers(6)), 200);
+    assertThat(new PartitionPlacement(servers, partitions(2, servers(3)), _ -> 100).next())
+        .isEmpty();
+    assertThat(new PartitionPlacement(servers, partitions(2, servers(3)), _ -> 99).next())
+        .isPresent();
   }
 
   @Test

@@ -1,17 +1,16 @@
 package ninebark.deploy.partitions;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Partition.Replica;
 import ninebark.metadata.PartitionPlacement;
+import ninebark.metadata.PartitionPlacement.Server;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.raft.IndexMembers;
 
@@ -26,55 +25,23 @@ public final class PartitionBalancer {
   }
 
   private final Index index;
-  private final List<Replica> configured;
+  private final UUID first;
   private final Groups groups;
 
   /**
-   * @param configured addresses and AZs of servers; those that have a partition may be missing
+   * @param first group of the first partition
    */
-  public PartitionBalancer(Index index, List<Replica> configured, Groups groups) {
+  public PartitionBalancer(Index index, UUID first, Groups groups) {
     this.index = index;
-    this.configured = List.copyOf(configured);
+    this.first = first;
     this.groups = groups;
   }
 
-  /** Returns the replicas of a partition that is split from the first one now. */
-  List<Replica> ofNewPartition(List<PartitionList.Row> rows) throws IOException {
-    return placement(rows).ofNewPartition();
-  }
-
-  private PartitionPlacement placement(List<PartitionList.Row> rows) throws IOException {
-    return new PartitionPlacement(servers(rows), online(rows), partitions(rows));
-  }
-
-  private static Set<String> online(List<PartitionList.Row> rows) {
-    return rows.getFirst().use().members().responsive();
-  }
-
-  private static List<Partition> partitions(List<PartitionList.Row> rows) {
-    return rows.stream().flatMap(row -> row.partition().stream()).toList();
-  }
-
   /** Returns the members of the first partition. */
-  private List<Replica> servers(List<PartitionList.Row> rows) throws IOException {
-    var known =
-        Stream.concat(
-                partitions(rows).stream().flatMap(each -> each.replicas().stream()),
-                configured.stream())
-            .toList();
-    var servers = new ArrayList<Replica>();
-    for (var id : rows.getFirst().use().members().all()) {
-      servers.add(
-          known.stream()
-              .filter(each -> each.id().equals(id))
-              .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "cluster.index-replicas: %s is missing, expected all replicas of the index"
-                              .formatted(id))));
+  List<Server> servers() throws IOException {
+    try (var members = groups.connect(first)) {
+      return members.servers();
     }
-    return servers;
   }
 
   /** Returns true if no partition is changing its replicas. */
@@ -92,7 +59,7 @@ public final class PartitionBalancer {
     if (rows.size() == 1) {
       return Optional.empty();
     }
-    var change = isSettled(rows) ? placement(rows).next() : cancellation(rows);
+    var change = isSettled(rows) ? next(rows) : cancellation(rows);
     if (change.isEmpty()) {
       return Optional.empty();
     }
@@ -105,18 +72,28 @@ public final class PartitionBalancer {
                     ", ", change.get().replicas().stream().map(Replica::id).sorted().toList())));
   }
 
+  private Optional<Command.PlacePartition> next(List<PartitionList.Row> rows) throws IOException {
+    var bytes = new LinkedHashMap<Partition, Long>();
+    rows.forEach(row -> row.partition().ifPresent(each -> bytes.put(each, row.use().bytes())));
+    return new PartitionPlacement(servers(), List.copyOf(bytes.keySet()), bytes::get).next();
+  }
+
   /**
    * Returns the end of a change whose new replica is offline, because it would delay all others.
    */
   private Optional<Command.PlacePartition> cancellation(List<PartitionList.Row> rows)
       throws IOException {
+    var online = rows.getFirst().use().members().responsive();
     for (var row : rows.subList(1, rows.size())) {
       var partition = row.partition().orElseThrow();
       var members = row.use().members().all();
-      var kept = servers(rows).stream().filter(each -> members.contains(each.id())).toList();
-      if (!kept.isEmpty()
-          && partition.replicaIds().stream()
-              .anyMatch(id -> !members.contains(id) && !online(rows).contains(id))) {
+      if (partition.replicaIds().stream()
+          .anyMatch(id -> !members.contains(id) && !online.contains(id))) {
+        var kept =
+            servers().stream()
+                .map(Server::replica)
+                .filter(each -> members.contains(each.id()))
+                .toList();
         return Optional.of(new Command.PlacePartition(partition, kept));
       }
     }

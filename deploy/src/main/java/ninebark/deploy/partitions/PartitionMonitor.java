@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import ninebark.deploy.metrics.GaugeTable;
 import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,9 @@ public final class PartitionMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
+  /** Interval while replicas move, or are missing. */
+  private static final Duration SHORT_INTERVAL = Duration.ofSeconds(5);
+
   private final Index index;
   private final SplitLimits limits;
   private final PartitionSplitter splitter;
@@ -33,6 +38,9 @@ public final class PartitionMonitor implements AutoCloseable {
   private final GaugeTable load;
   private final BackgroundLoop loop;
   private volatile List<PartitionList.Row> newest = List.of();
+
+  /** The splitter counts measurements, so it gets one in each {@link #INTERVAL}. */
+  private Deadline nextSplit = Deadline.after(Duration.ZERO);
 
   private PartitionMonitor(
       Index index,
@@ -57,15 +65,7 @@ public final class PartitionMonitor implements AutoCloseable {
             MultiGauge.builder("ninebark.index.partition.load")
                 .description("Requests to a partition of the index in a second"),
             meters);
-    loop =
-        new BackgroundLoop(
-            "partition monitor",
-            INTERVAL,
-            () -> {},
-            () -> {
-              refresh();
-              return INTERVAL;
-            });
+    loop = new BackgroundLoop("partition monitor", INTERVAL, () -> {}, this::refresh);
   }
 
   public static PartitionMonitor start(
@@ -79,7 +79,7 @@ public final class PartitionMonitor implements AutoCloseable {
     return monitor;
   }
 
-  private void refresh() throws IOException {
+  private Duration refresh() throws IOException {
     newest = PartitionList.read(index, limits).partitions();
     Map<Tags, Double> sizes = new HashMap<>();
     Map<Tags, Double> loads = new HashMap<>();
@@ -90,10 +90,20 @@ public final class PartitionMonitor implements AutoCloseable {
     }
     bytes.replace(sizes);
     load.replace(loads);
-    // A split would outdate the measurement, and should not meet a replica that begins to move.
-    if (!splitter.consider(newest) && isBackgroundLeader.getAsBoolean()) {
-      balancer.step(newest).ifPresent(change -> LOG.info("index: {}", change));
+    if (nextSplit.left().isZero()) {
+      nextSplit = Deadline.after(INTERVAL);
+      if (splitter.consider(newest)) {
+        // The measurement is outdated.
+        return SHORT_INTERVAL;
+      }
     }
+    var change =
+        isBackgroundLeader.getAsBoolean() ? balancer.step(newest) : Optional.<String>empty();
+    change.ifPresent(sentence -> LOG.info("index: {}", sentence));
+    boolean isCalm =
+        change.isEmpty()
+            && newest.stream().skip(1).allMatch(row -> row.use().members().isComplete());
+    return isCalm ? nextSplit.left() : SHORT_INTERVAL;
   }
 
   /** Returns the last measurement. */

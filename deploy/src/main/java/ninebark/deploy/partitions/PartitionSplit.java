@@ -6,6 +6,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
+import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SplitLimits;
@@ -14,11 +15,22 @@ import ninebark.metadata.SplitLimits;
 public final class PartitionSplit {
   private PartitionSplit() {}
 
-  /** Creates a partition that begins with a key. */
+  /** Creates a partition that begins with a key, on the servers of the one that has this key. */
   public static Partition at(KeyPosition from, Index index, PartitionBalancer balancer)
       throws IOException {
+    var rows = PartitionList.read(index, SplitLimits.DEFAULT).partitions();
+    if (!PartitionBalancer.isSettled(rows)) {
+      throw new IOException("the index is not split: a replica is being moved");
+    }
+    var owner =
+        rows.stream()
+            .flatMap(row -> row.partition().stream())
+            .filter(each -> each.from().compareTo(from) <= 0)
+            .reduce((_, later) -> later);
     var replicas =
-        balancer.ofNewPartition(PartitionList.read(index, SplitLimits.DEFAULT).partitions());
+        owner.isPresent()
+            ? owner.get().replicas()
+            : balancer.servers().stream().map(PartitionPlacement.Server::replica).toList();
     var split = new Command.SplitPartition(from, UUID.randomUUID(), replicas);
     return switch (index.submit(split)) {
       case Reply.SplitPartition.Split(var created) -> created;

@@ -360,7 +360,7 @@ public final class Store implements AutoCloseable {
                       PartitionMonitor.start(
                           index,
                           config.cluster().partitionLimits(),
-                          new PartitionBalancer(index, all.group().replicas(), all::members),
+                          new PartitionBalancer(index, all.group().id(), all::members),
                           isBackgroundLeader,
                           meters)));
       var statusCollector =

@@ -27,6 +27,10 @@ enum FindingText {
       Level.WARNING,
       "index replica {index-2} has not responded for {5 min}{; if one more fails, the store stops}",
       "start it; to replace it, see 'ninebark index move --help'"),
+  PARTITION_REPLICA_OFFLINE(
+      Level.WARNING,
+      "partition {1} of the index lacks its replica on {index-2}",
+      "wait, and stop no other replica: it is repaired from the others; if that lasts, read its log"),
   PARTITION_BUSY(
       Level.WARNING,
       "partition {1} of the index {has too much load: 12000 of 10000 requests/s}",

@@ -95,7 +95,13 @@ final class Findings {
       case Replicas.Reported reported -> {
         var partitions = snapshot.trouble().partitions();
         for (var partition : partitions) {
-          if (partition.number() > 0 && !reported.of(partition).hasMajority()) {
+          if (partition.number() == 0) {
+            continue;
+          }
+          for (var silent : reported.silentIn(partition)) {
+            report(FindingText.PARTITION_REPLICA_OFFLINE, partition.number(), silent);
+          }
+          if (!reported.of(partition).hasMajority()) {
             report(
                 FindingText.INDEX_OFFLINE,
                 "partition %d needs a majority of %s"

@@ -54,7 +54,29 @@ sealed interface Replicas {
 
     /** Returns these replicas, which have the first partition, and those of each other one. */
     Stream<Reported> groups(List<PartitionList.Row> partitions) {
-      return Stream.concat(Stream.of(this), partitions.stream().skip(1).map(this::of));
+      return Stream.concat(
+          Stream.of(this), partitions.stream().skip(1).map(row -> of(row).without(silentIn(row))));
+    }
+
+    /** Returns the servers that are online, but whose replica of a partition does not respond. */
+    List<String> silentIn(PartitionList.Row partition) {
+      return of(partition).all.stream()
+          .filter(Replica::isOnline)
+          .map(Replica::name)
+          .filter(name -> !partition.use().members().responsive().contains(name))
+          .sorted()
+          .toList();
+    }
+
+    private Reported without(List<String> names) {
+      return new Reported(
+          all.stream()
+              .map(
+                  one ->
+                      names.contains(one.name)
+                          ? new Replica(one.name, one.az, false, TIMEOUT, 0)
+                          : one)
+              .toList());
     }
 
     boolean hasMajority() {

@@ -464,6 +464,27 @@ class StatusEvaluationTest {
   }
 
   @Test
+  void a_replica_of_a_partition_that_does_not_respond_is_reported_while_its_server_does() {
+    assertThat(headlineWithOfflineReplicas(0)).startsWith("OK");
+    var three = Set.of("index-1", "index-2", "index-3");
+    var row = idle(partition(4, three.toArray(String[]::new)), "index-1");
+    var use =
+        row.use()
+            .withMembers(
+                new PartitionUse.Members("index-1", three, Set.of("index-1", "index-3"), true));
+    trouble =
+        only(
+            all ->
+                all.partitions =
+                    List.of(
+                        idle(Optional.empty(), "index-7"),
+                        new PartitionList.Row(
+                            row.partition(), row.from(), use, row.hotKey(), row.limits())));
+    assertThat(evaluated().headline())
+        .contains("partition 4 of the index lacks its replica on index-2");
+  }
+
+  @Test
   void a_partition_without_a_majority_is_critical_although_the_first_one_has_it() {
     assertThat(headlineWithOfflineReplicas(2))
         .startsWith("CRITICAL")

@@ -9,6 +9,11 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import ninebark.metadata.Partition;
+import ninebark.metadata.PartitionPlacement;
+import ninebark.metadata.Query;
 import ninebark.storagenode.Deadline;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -98,6 +103,42 @@ public final class IndexMembers implements AutoCloseable {
     return List.copyOf(members);
   }
 
+  /** Returns the members with what they say about themselves, if they respond. */
+  public List<PartitionPlacement.Server> servers() throws IOException {
+    var servers = new ArrayList<PartitionPlacement.Server>();
+    for (var member : list()) {
+      var az = configuredAz(member.id());
+      var freeBytes = OptionalLong.empty();
+      if (member.sinceLastResponse().compareTo(RaftReplica.MAX_SILENCE) < 0) {
+        try {
+          az = client.queryReplica(member.id(), new Query.ReadReplicaAz());
+          freeBytes =
+              OptionalLong.of(client.queryReplica(member.id(), new Query.ReadReplicaFreeSpace()));
+        } catch (IOException _) {
+          // It counts as offline.
+        }
+      }
+      int colon = member.address().lastIndexOf(':');
+      var replica =
+          new Partition.Replica(
+              member.id(),
+              member.address().substring(0, colon),
+              Integer.parseInt(member.address().substring(colon + 1)),
+              az);
+      servers.add(new PartitionPlacement.Server(replica, freeBytes));
+    }
+    return List.copyOf(servers);
+  }
+
+  /** Returns the AZ of a replica; "?" if it was added after this process read its configuration. */
+  String configuredAz(String id) {
+    return configured.peers().stream()
+        .filter(peer -> peer.id().equals(id))
+        .map(IndexPeer::az)
+        .findFirst()
+        .orElse("?");
+  }
+
   private static Duration sinceLastResponse(GroupInfoReply info, RaftPeerId id) {
     return info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .filter(follower -> RaftPeerId.valueOf(follower.getId().getId()).equals(id))
@@ -161,9 +202,15 @@ public final class IndexMembers implements AutoCloseable {
     return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()), clock);
   }
 
-  /** Gives a partition other members, whose replicas run already. */
+  /** Takes the next step towards other members of a partition, whose replicas run already. */
   void changeTo(List<RaftPeer> current, List<IndexPeer> members) throws IOException {
-    var target = members.stream().map(IndexGroup::raftPeer).toList();
+    var wanted = members.stream().map(IndexGroup::raftPeer).toList();
+    // Ratis replaces a member only if more are kept than are new. So the smallest groups grow
+    // first.
+    boolean growsFirst =
+        !current.containsAll(wanted) && wanted.stream().filter(current::contains).count() < 2;
+    var target =
+        growsFirst ? Stream.concat(current.stream(), wanted.stream()).distinct().toList() : wanted;
     if (!joinersRespond(current, target)) {
       throw new IOException("the replicas %s do not all respond".formatted(names(target)));
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.metadata.IndexInspector;
@@ -215,26 +216,37 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     if (members.all().equals(partition.replicaIds())) {
       return;
     }
-    var successor =
-        wanted.stream()
-            .map(IndexPeer::id)
-            .filter(members.all()::contains)
-            .filter(members.responsive()::contains)
-            .findFirst();
-    if (!partition.replicaIds().contains(server.id()) && successor.isPresent()) {
-      // Clients would wait for an election if the leader removed itself.
-      leader.members().transferLeadership(successor.get());
-    } else {
+    // Clients would wait for an election if the leader removed itself.
+    if (partition.replicaIds().contains(server.id()) || !handOver(leader)) {
       leader.members().changeTo(leader.peers(), wanted);
       LOG.info(
           "partition {}: has the replicas {}",
           partition.number(),
-          wanted.stream().map(IndexPeer::id).toList());
+          new TreeSet<>(leader.groupMembers().all()));
     }
+  }
+
+  /** Lets a member lead that stays in the group; returns false if none responds. */
+  private boolean handOver(RaftIndex leader) throws IOException {
+    var members = leader.groupMembers();
+    for (var other : leader.bounds().own().orElseThrow().replicas()) {
+      var id = other.id();
+      if (!id.equals(server.id())
+          && members.all().contains(id)
+          && members.responsive().contains(id)) {
+        leader.members().transferLeadership(id);
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Opens the replica without its files, if the others can do without them. */
   private void empty() throws IOException {
+    // Its repair may need a new member, which only a healthy leader can add.
+    if (index.filter(RaftIndex::isLeader).isPresent()) {
+      handOver(index.get());
+    }
     boolean isMember;
     try (var members = server.connect(group)) {
       isMember = members.list().stream().anyMatch(each -> each.id().equals(server.id()));

@@ -553,6 +553,11 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   @Override
   public Upgrade finishUpgrade() throws IOException {
+    // Only the first partition is on all servers.
+    var state = first.upgrade();
+    if (state.obstacle().isPresent()) {
+      return state;
+    }
     for (var partition : allPartitions()) {
       if (!partition.equals(first)) {
         var _ = partition.finishUpgrade();

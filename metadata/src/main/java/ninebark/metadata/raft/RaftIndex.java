@@ -116,7 +116,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
             client -> replica.leaderCheck(client.connections(), first.flatMap(_ -> settingsPoll)));
     first.ifPresent(ofFirst -> leaderClient.orElseThrow().setServers(ofFirst::peers));
     this.features = features;
-    this.featureGate = new FeatureLevelGate(this, members, features);
+    // A partition may move to any server.
+    this.featureGate =
+        new FeatureLevelGate(this, first.map(RaftIndex::members).or(() -> members), features);
     this.freeSpace = new FreeSpaceGuard(Optional.of(folder.log()), members, this::shrink);
     this.clock = clock;
     this.metrics = new IndexMetrics(registry);
@@ -520,6 +522,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return switch (query) {
       case Query.ReadReplicaFreeSpace own ->
           QueryResponseFormat.encode(own, new Response.Success<>(freeSpace.freeBytes()));
+      case Query.ReadReplicaAz own ->
+          QueryResponseFormat.encode(
+              own, new Response.Success<>(members().configuredAz(folder.replica())));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
       default -> asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
     };

@@ -69,7 +69,7 @@ final class RaftReplica implements AutoCloseable {
   private static final Duration FIRST_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
   /** A follower that has not responded for so long counts as offline. */
-  private static final Duration MAX_SILENCE = Duration.ofSeconds(3);
+  static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
   /** Longer than re-syncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);

@@ -76,9 +76,12 @@ public final class RemoteIndex implements PartitionClient {
       InstantSource clock,
       MeterRegistry registry)
       throws IOException {
-    return new RemoteIndex(
-            config, group, LeaderClient.open(group, transport), features, clock, registry)
-        .started();
+    var index =
+        new RemoteIndex(
+            config, group, LeaderClient.open(group, transport), features, clock, registry);
+    index.featureGate.start();
+    index.freeSpace.start();
+    return index;
   }
 
   /**
@@ -95,15 +98,12 @@ public final class RemoteIndex implements PartitionClient {
       throws IOException {
     var client = LeaderClient.open(group, transport);
     client.setServers(servers);
-    return new RemoteIndex(
-            config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry())
-        .started();
-  }
-
-  private RemoteIndex started() {
-    featureGate.start();
-    freeSpace.start();
-    return this;
+    var index =
+        new RemoteIndex(
+            config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
+    // Its replicas finish an upgrade by themselves: only they ask all servers.
+    index.freeSpace.start();
+    return index;
   }
 
   /** Returns the members of the group as they were at most half a minute ago. */

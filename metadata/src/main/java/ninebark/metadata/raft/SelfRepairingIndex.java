@@ -54,7 +54,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   /** Read: the replica is in use. Write: it is closed and opened again. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  private RaftIndex replica;
+  private volatile RaftIndex replica;
   private volatile State state;
 
   /** The states of the replica. Only {@link #run} leaves a state other than the first. */
@@ -382,9 +382,9 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     return withReplica(RaftIndex::others);
   }
 
-  /** Returns the servers of the index. */
+  /** Returns the servers of the index. Does not block: event loops call it. */
   List<RaftPeer> peers() {
-    return withReplica(RaftIndex::peers);
+    return replica.peers();
   }
 
   @Override

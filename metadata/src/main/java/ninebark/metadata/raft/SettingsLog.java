@@ -113,6 +113,15 @@ final class SettingsLog {
     if (!isComplete) {
       return UNKNOWN;
     }
+    try {
+      return inspect();
+    } catch (IllegalStateException closed) {
+      // This server was removed from the index, and may still lead partitions.
+      return UNKNOWN;
+    }
+  }
+
+  private long inspect() {
     long last = log.end() - 1;
     var end = log.find(last);
     if (!continues(last)) {

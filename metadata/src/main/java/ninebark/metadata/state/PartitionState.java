@@ -2,6 +2,7 @@ package ninebark.metadata.state;
 
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.AccountUse;
@@ -78,9 +79,12 @@ public final class PartitionState {
       return new Reply.SplitPartition.Refused(
           "the new partition needs a number of the first one, which is above that of this one");
     }
+    var named = split.replicas().stream().map(Partition.Replica::id).collect(Collectors.toSet());
+    if (bounds.own().filter(own -> !own.replicaIds().equals(named)).isPresent()) {
+      return new Reply.SplitPartition.Refused("a replica is being moved");
+    }
     long number = bounds.own().isEmpty() ? batch.nextPartition() : split.number();
-    var replicas = bounds.own().map(Partition::replicas).orElse(split.replicas());
-    var created = new Partition(number, split.group(), replicas, split.from());
+    var created = new Partition(number, split.group(), split.replicas(), split.from());
     batch.split(created);
     return new Reply.SplitPartition.Split(created);
   }

@@ -182,12 +182,9 @@ public record QueryEvaluator(Rows rows) {
               query + ": must be handled by the replica, not by its rows");
       case Query.ReadClock clock -> IndexState.of(rows).clock();
       case Query.ReadFeatureLevel level -> RootState.featureLevelOf(rows);
-      case Query.ReadReplicaFeatureLevel level ->
+      case Query.ReadReplicaFeatureLevel _, Query.ReadReplicaFreeSpace _, Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(
-              "ReadReplicaFeatureLevel: must be handled by the replica, not by its rows");
-      case Query.ReadReplicaFreeSpace space ->
-          throw new IllegalArgumentException(
-              "ReadReplicaFreeSpace: must be handled by the replica, not by its rows");
+              query + ": must be handled by the replica, not by its rows");
     };
   }
 

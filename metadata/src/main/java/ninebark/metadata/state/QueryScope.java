@@ -49,6 +49,7 @@ public sealed interface QueryScope {
           Query.ReadFeatureLevel _,
           Query.ReadReplicaFeatureLevel _,
           Query.ReadReplicaFreeSpace _,
+          Query.ReadReplicaAz _,
           Query.OfPartition _ ->
           new Root();
       case Query.HeadObject(var bucket, var key, var _) -> at(bucket, key);

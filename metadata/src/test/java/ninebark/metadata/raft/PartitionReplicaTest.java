@@ -184,6 +184,30 @@ class PartitionReplicaTest {
   }
 
   @Test
+  void a_partition_is_served_by_a_server_that_was_removed_until_it_has_moved() throws Exception {
+    start(3);
+    var leaver = leader();
+    var left = new TreeSet<>(Set.of("r1", "r2", "r3"));
+    left.remove(leaver);
+    servers.replica(left.first()).members().remove(leaver);
+    TestGroup.await(
+        "the end of its first replica", () -> servers.replica(leaver).hasStopped() ? true : null);
+    assertThat(second().query(new Query.MeasurePartition()).members().all()).contains(leaver);
+    place(left);
+    awaitReplicas(left);
+  }
+
+  @Test
+  @Tag("soak")
+  void one_of_two_replicas_is_replaced() throws Exception {
+    start(3);
+    for (var ids : List.of(Set.of("r1", "r2"), Set.of("r1", "r3"), Set.of("r3"), Set.of("r2"))) {
+      place(ids);
+      awaitReplicas(ids);
+    }
+  }
+
+  @Test
   @Tag("soak")
   void replicas_move_at_random_while_servers_restart() throws Exception {
     start(5);
