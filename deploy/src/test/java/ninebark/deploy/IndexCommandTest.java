@@ -139,6 +139,8 @@ class IndexCommandTest {
             () ->
                 run("partitions", "--config", left)
                     .contains("it is merged with partition 0 if both stay so small"));
+        assertThat(run("partitions", "--config", left))
+            .containsPattern("bucket/key-5 +5 .* index-1, index-3\n");
         assertThat(run("merge", "--config", left, "1")).doesNotContain("bucket/key-5");
         assertThat(run("merge", "--config", left, "1")).contains("partition 0 needs no split");
         assertThat(first.query(new Query.CountObjects(bucket)).objects()).isEqualTo(10);

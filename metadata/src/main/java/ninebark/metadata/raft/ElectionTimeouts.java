@@ -3,11 +3,9 @@ package ninebark.metadata.raft;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
 
 /**
@@ -28,44 +26,28 @@ final class ElectionTimeouts implements DivisionProperties {
   private static final long MAX_LEADERLESS_NANOS = DIVISOR * LONGEST.toLong(TimeUnit.NANOSECONDS);
 
   private final DivisionProperties usual;
-  private final TimeDuration firstMin;
-  private final TimeDuration firstMax;
   private final DivisionInfo replica;
   private final LongSupplier nanoClock;
-
-  /** True once the replica knew a leader. */
-  private boolean hasFollowed;
 
   /** Time without a leader, minus later time with one. */
   private long leaderlessNanos;
 
   private long updateNanos;
 
-  /**
-   * @param settings have the time after which a follower stands for the first election
-   */
-  ElectionTimeouts(
-      DivisionProperties usual,
-      RaftProperties settings,
-      DivisionInfo replica,
-      LongSupplier nanoClock) {
+  ElectionTimeouts(DivisionProperties usual, DivisionInfo replica, LongSupplier nanoClock) {
     this.usual = usual;
-    this.firstMin = RaftServerConfigKeys.Rpc.firstElectionTimeoutMin(settings);
-    this.firstMax = RaftServerConfigKeys.Rpc.firstElectionTimeoutMax(settings);
     this.replica = replica;
     this.nanoClock = nanoClock;
     this.updateNanos = nanoClock.getAsLong();
   }
 
   /** Lets a replica use such timeouts. */
-  static void install(RaftServer.Division replica, RaftProperties settings) {
+  static void install(RaftServer.Division replica) {
     try {
       var properties = replica.getClass().getDeclaredField("divisionProperties");
       properties.setAccessible(true);
       properties.set(
-          replica,
-          new ElectionTimeouts(
-              replica.properties(), settings, replica.getInfo(), System::nanoTime));
+          replica, new ElectionTimeouts(replica.properties(), replica.getInfo(), System::nanoTime));
       // Until then, Ratis would use its constants for the first election.
       var isFirst = replica.getClass().getDeclaredField("firstElectionSinceStartup");
       isFirst.setAccessible(true);
@@ -77,31 +59,22 @@ final class ElectionTimeouts implements DivisionProperties {
     }
   }
 
-  private boolean isBeforeFirstElection() {
-    return !hasFollowed && replica.isFollower();
-  }
-
   @Override
-  public synchronized TimeDuration minRpcTimeout() {
-    return isBeforeFirstElection() ? firstMin : usual.minRpcTimeout();
+  public TimeDuration minRpcTimeout() {
+    return usual.minRpcTimeout();
   }
 
   @Override
   public synchronized TimeDuration maxRpcTimeout() {
     boolean hasLeader = replica.getLeaderId() != null;
-    hasFollowed |= hasLeader;
     long now = nanoClock.getAsLong();
     long passed = now - updateNanos;
     updateNanos = now;
     leaderlessNanos =
         Math.clamp(leaderlessNanos + (hasLeader ? -passed : passed), 0, MAX_LEADERLESS_NANOS);
-    // Never below a minimum that Ratis has just read, because the role may change meanwhile.
-    var shortest =
-        isBeforeFirstElection()
-            ? TimeDuration.max(firstMax, usual.minRpcTimeout())
-            : usual.maxRpcTimeout();
     return TimeDuration.max(
-        shortest, TimeDuration.valueOf(leaderlessNanos / DIVISOR, TimeUnit.NANOSECONDS));
+        usual.maxRpcTimeout(),
+        TimeDuration.valueOf(leaderlessNanos / DIVISOR, TimeUnit.NANOSECONDS));
   }
 
   @Override

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import ninebark.metadata.Command;
 import ninebark.metadata.IndexFullException;
 import ninebark.metadata.Query;
@@ -129,9 +130,10 @@ final class FreeSpaceGuard implements AutoCloseable {
    *
    * @throws IndexFullException if there is not
    */
-  void require(Command<?> command) throws IndexFullException {
+  static void require(Command<?> command, Supplier<Optional<String>> fullReason)
+      throws IndexFullException {
     if (growsIndex(command)) {
-      var reason = fullReason();
+      var reason = fullReason.get();
       if (reason.isPresent()) {
         throw new IndexFullException(reason.get());
       }

@@ -48,6 +48,9 @@ public final class IndexMembers implements AutoCloseable {
   /** Attempts to add a replica; the leader gives it up when it is silent for two seconds. */
   private static final int MAX_JOIN_ATTEMPTS = 8;
 
+  /** A follower that has not responded for so long counts as offline. */
+  static final Duration MAX_SILENCE = Duration.ofSeconds(3);
+
   private final IndexGroup configured;
   private final LeaderClient client;
 
@@ -109,7 +112,7 @@ public final class IndexMembers implements AutoCloseable {
     for (var member : list()) {
       var az = configuredAz(member.id());
       var freeBytes = OptionalLong.empty();
-      if (member.sinceLastResponse().compareTo(RaftReplica.MAX_SILENCE) < 0) {
+      if (member.sinceLastResponse().compareTo(MAX_SILENCE) < 0) {
         try {
           az = client.queryReplica(member.id(), new Query.ReadReplicaAz());
           freeBytes =

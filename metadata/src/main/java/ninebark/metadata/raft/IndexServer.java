@@ -3,7 +3,6 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.Partition;
 import ninebark.metadata.message.InvitationFormat;
@@ -28,13 +27,9 @@ record IndexServer(
     RaftIndex start(Path folder, ReplicaMembership membership, boolean resync) throws IOException;
   }
 
-  /**
-   * @param begun the partition, if its rows are those of the split
-   */
-  ReplicaMembership membership(UUID group, Optional<Partition> begun) {
-    return begun.isPresent() && begun.get().replicaIds().contains(id)
-        ? new ReplicaMembership.InitialMember(IndexGroup.of(begun.get()), id, transport)
-        : new ReplicaMembership.JoiningMember(configured.of(group), id, transport);
+  RaftIndex start(Path folder, UUID group, boolean resync) throws IOException {
+    return starter.start(
+        folder, new ReplicaMembership.JoiningMember(configured.of(group), id, transport), resync);
   }
 
   /** Connects to the members of a partition, on whichever servers they are. */

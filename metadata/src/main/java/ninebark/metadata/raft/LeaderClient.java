@@ -98,6 +98,7 @@ final class LeaderClient implements AutoCloseable {
 
   static LeaderClient open(IndexGroup group, IndexTransport transport) throws IOException {
     transport.check(group.peers());
+    ReplicaService.silenceLibrary();
     return new LeaderClient(
         group,
         transport,

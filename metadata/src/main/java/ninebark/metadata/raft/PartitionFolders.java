@@ -18,7 +18,6 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.file.Folders;
-import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,23 +40,21 @@ final class PartitionFolders {
    * Term of the rows with which a new partition begins. Ratis does not count the votes of replicas
    * with an empty log, whose term is 0.
    */
-  private static final long FIRST_TERM = 1;
+  static final long FIRST_TERM = 1;
 
   private final Path folder;
   private final Path former;
   private final String replica;
-  private final RocksMemory memory;
   private final Partitions.Observer observer;
 
   /**
    * @param path folder of the first partition's replica
    * @param replica its id, which those of the other partitions have too
    */
-  PartitionFolders(Path path, String replica, RocksMemory memory, Partitions.Observer observer) {
+  PartitionFolders(Path path, String replica, Partitions.Observer observer) {
     this.folder = path.resolve("partitions");
     this.former = path.resolve("former-partitions");
     this.replica = replica;
-    this.memory = memory;
     this.observer = observer;
   }
 
@@ -161,28 +158,20 @@ final class PartitionFolders {
    * @return empty if the rows are not those of the split: then the log or a snapshot names the
    *     members
    */
-  Optional<Partition> begin(UUID group) throws IOException {
-    try (var copy = IndexFolder.open(of(group), replica, group)) {
-      if (ReplicaRows.areMissing(copy) || copy.installedPosition().term() > FIRST_TERM) {
-        return Optional.empty();
-      }
-      try (var opened = ReplicaRows.open(copy, memory)) {
-        var rows = opened.store();
-        if (copy.installedPosition().equals(AppliedPosition.NONE)
-            && !rows.applied().equals(AppliedPosition.NONE)) {
-          var draft = new Draft(rows.live());
-          PartitionState.begin(draft);
-          // The new log continues from the entry that split the partition.
-          var position = new AppliedPosition(FIRST_TERM, rows.applied().index());
-          rows.write(draft, position);
-          rows.flush();
-          HardState.begin(copy, FIRST_TERM);
-          copy.installedPosition(position);
-          observer.completed(Step.BEGUN);
-        }
-        return PartitionState.boundsOf(rows.live()).own();
-      }
+  Optional<Partition> begin(IndexFolder copy, ReplicaRows rows) throws IOException {
+    if (copy.installedPosition().equals(AppliedPosition.NONE)
+        && !rows.applied().equals(AppliedPosition.NONE)) {
+      var draft = new Draft(rows.store().live());
+      PartitionState.begin(draft);
+      // The new log continues from the entry that split the partition.
+      var position = new AppliedPosition(FIRST_TERM, rows.applied().index());
+      rows.write(draft, position);
+      rows.flush();
+      HardState.begin(copy, FIRST_TERM);
+      copy.installedPosition(position);
+      observer.completed(Step.BEGUN);
     }
+    return copy.installedPosition().term() == FIRST_TERM ? rows.bounds().own() : Optional.empty();
   }
 
   /** Deletes the folder of a closed replica. */

@@ -132,8 +132,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     lock.lock();
     try {
       stop();
-      var begun = resync ? Optional.<Partition>empty() : folders.begin(group);
-      index = Optional.of(server.starter().start(path, server.membership(group, begun), resync));
+      index = Optional.of(server.start(path, group, resync));
     } finally {
       lock.unlock();
     }

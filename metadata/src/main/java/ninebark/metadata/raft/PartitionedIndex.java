@@ -463,6 +463,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     var pending = new Pending<R>(commands, List.of());
     for (int at = 0; at < commands.size(); at++) {
       requirePossible(commands.get(at));
+      FreeSpaceGuard.require(commands.get(at), first::fullReason);
       var partition = partitionOf(commands.get(at));
       // The log of another partition cannot show whether settings are current.
       if (!partition.equals(first)

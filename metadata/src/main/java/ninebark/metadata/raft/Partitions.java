@@ -14,6 +14,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.InvitationFormat;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
@@ -116,6 +117,23 @@ final class Partitions implements IndexInspector, AutoCloseable {
     }
   }
 
+  /**
+   * Prepares the rows of a replica that is being opened.
+   *
+   * @return its membership; the given one unless its rows are those of a split
+   */
+  ReplicaMembership begin(IndexFolder folder, ReplicaRows rows, ReplicaMembership joining)
+      throws IOException {
+    var self = joining.replicaId();
+    return folders
+        .begin(folder, rows)
+        .filter(own -> own.replicaIds().contains(self))
+        .<ReplicaMembership>map(
+            own ->
+                new ReplicaMembership.InitialMember(IndexGroup.of(own), self, joining.transport()))
+        .orElse(joining);
+  }
+
   /** Notes that the last applied entry was a step of a merge. */
   void merging(PartitionBounds after) {
     observer.completed(after.hasEnded() ? Step.ENDED : Step.TAKEN);
@@ -124,6 +142,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
   private void startCreated(UUID group) {
     try {
       start(group);
+      var started = Optional.ofNullable(replicas.get(group)).flatMap(PartitionReplica::running);
+      if (started.isPresent()) {
+        started.get().standIfFirstCandidate();
+      }
     } catch (IOException | RuntimeException e) {
       // The other replicas are a majority, and their leader invites this server.
       LOG.error("index replica in {}: cannot start it", folders.of(group), e);

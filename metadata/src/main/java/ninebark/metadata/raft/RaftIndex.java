@@ -119,7 +119,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     // A partition may move to any server.
     this.featureGate =
         new FeatureLevelGate(this, first.map(RaftIndex::members).or(() -> members), features);
-    this.freeSpace = new FreeSpaceGuard(Optional.of(folder.log()), members, this::shrink);
+    this.freeSpace =
+        new FreeSpaceGuard(
+            Optional.of(folder.log()), members.filter(_ -> first.isEmpty()), this::shrink);
     this.clock = clock;
     this.metrics = new IndexMetrics(registry);
     this.queryBatcher = leaderClient.map(link -> new QueryBatcher(link, metrics));
@@ -244,12 +246,17 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       var rows = ReplicaRows.open(folder, memory);
       try {
         requireLevel(path, rows, features);
+        var inGroup = replicaMembership;
+        if (first.isPresent()) {
+          inGroup = first.get().partitions.orElseThrow().begin(folder, rows, replicaMembership);
+          hardState.check();
+        }
         long last =
             LogInspector.inspect(folder.segments(), rows.applied(), folder.installedPosition());
         var partitions =
             first.isPresent()
                 ? first.get().partitions
-                : partitions(path, replicaMembership, memory, splits);
+                : partitions(path, replicaMembership, splits);
         if (partitions.isPresent()) {
           partitions.get().complete(rows.store());
         }
@@ -261,10 +268,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         }
         var replica =
             first.isPresent()
-                ? first
-                    .get()
-                    .replica
-                    .startBeside(folder, replicaMembership, hardState, stateMachine)
+                ? first.get().replica.startBeside(folder, inGroup, hardState, stateMachine)
                 : RaftReplica.start(
                     config, folder, replicaMembership, !resync, hardState, stateMachine);
         try {
@@ -276,7 +280,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
                   replica,
                   replicaMembership.indexMirrors(),
                   !resync,
-                  members(replicaMembership),
+                  members(inGroup),
                   partitions,
                   first,
                   features,
@@ -330,12 +334,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private static Optional<Partitions> partitions(
-      Path path, ReplicaMembership member, RocksMemory memory, Partitions.Observer splits)
-      throws IOException {
+      Path path, ReplicaMembership member, Partitions.Observer splits) throws IOException {
     if (member instanceof ReplicaMembership.Standalone) {
       return Optional.empty();
     }
-    var folders = new PartitionFolders(path, member.replicaId(), memory, splits);
+    var folders = new PartitionFolders(path, member.replicaId(), splits);
     folders.clean();
     return Optional.of(new Partitions(folders, splits));
   }
@@ -396,7 +399,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
       throws IOException {
     for (var command : commands) {
-      freeSpace.require(command);
+      FreeSpaceGuard.require(command, freeSpace::fullReason);
       if (command instanceof Command.SplitPartition && partitions.isEmpty()) {
         throw new IOException("the index of a single server is not split: it has only one machine");
       }
@@ -606,6 +609,15 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   /** Returns the replica that leads this partition, as far as this one knows. */
   Optional<String> leader() {
     return replica.leader();
+  }
+
+  /** Lets one replica of a new partition stand for election at once. */
+  void standIfFirstCandidate() throws IOException {
+    var group = IndexGroup.of(bounds().own().orElseThrow());
+    var candidate = first.flatMap(RaftIndex::leader).flatMap(group::firstCandidate);
+    if (candidate.orElse(folder.replica()).equals(folder.replica())) {
+      replica.standFirst(leaderClient.orElseThrow().connections());
+    }
   }
 
   /** Returns the Raft group as this replica knows it. */

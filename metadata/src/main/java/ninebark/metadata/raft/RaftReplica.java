@@ -21,12 +21,17 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.raft.ReplicaService.Kind;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.metrics.MetricRegistries;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
@@ -61,15 +66,6 @@ final class RaftReplica implements AutoCloseable {
   private static final Duration ELECTION_TIMEOUT_MIN = Duration.ofMillis(500);
 
   private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(1);
-
-  /**
-   * Time after which one replica stands for election in a new partition. The others wait for {@link
-   * #ELECTION_TIMEOUT_MAX}, because it may learn of the split later than they do.
-   */
-  private static final Duration FIRST_ELECTION_TIMEOUT = Duration.ofMillis(100);
-
-  /** A follower that has not responded for so long counts as offline. */
-  static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
   /** Longer than re-syncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
@@ -174,10 +170,7 @@ final class RaftReplica implements AutoCloseable {
       }
     }
     if (!isCandidate) {
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, NEVER);
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, NEVER);
-      RaftServerConfigKeys.Rpc.setTimeoutMin(properties, NEVER);
-      RaftServerConfigKeys.Rpc.setTimeoutMax(properties, NEVER);
+      setElectionTimeouts(properties, false);
     }
     requireSafe(properties);
     var server =
@@ -191,7 +184,7 @@ final class RaftReplica implements AutoCloseable {
             .build();
     try {
       if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
-        ElectionTimeouts.install(server.getDivision(groupId), properties);
+        ElectionTimeouts.install(server.getDivision(groupId));
         // A leader reads this again, to repeat requests that were lost.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
             properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
@@ -248,30 +241,15 @@ final class RaftReplica implements AutoCloseable {
       // Ratis reads these properties when it starts the new group.
       var properties = server.getProperties();
       RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
-      var usualMin = RaftServerConfigKeys.Rpc.timeoutMin(properties);
-      var usualMax = RaftServerConfigKeys.Rpc.timeoutMax(properties);
-      var firstElection =
-          hardState.mayVote() ? millis(firstElection(membership).toMillis()) : NEVER;
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, firstElection);
-      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-          properties, hardState.mayVote() ? firstElection.multiply(2) : NEVER);
-      RaftServerConfigKeys.Rpc.setTimeoutMin(
-          properties, hardState.mayVote() ? millis(ELECTION_TIMEOUT_MIN.toMillis()) : NEVER);
-      RaftServerConfigKeys.Rpc.setTimeoutMax(
-          properties, hardState.mayVote() ? millis(ELECTION_TIMEOUT_MAX.toMillis()) : NEVER);
-      try {
-        var add =
-            GroupManagementRequest.newAdd(
-                clientId, server.getId(), calls.incrementAndGet(), group, false);
-        var reply = server.groupManagement(add);
-        if (!reply.isSuccess()) {
-          throw new IOException("cannot start the replica of a partition: " + reply);
-        }
-        ElectionTimeouts.install(server.getDivision(id), properties);
-      } finally {
-        RaftServerConfigKeys.Rpc.setTimeoutMin(properties, usualMin);
-        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, usualMax);
+      setElectionTimeouts(properties, hardState.mayVote());
+      var add =
+          GroupManagementRequest.newAdd(
+              clientId, server.getId(), calls.incrementAndGet(), group, false);
+      var reply = server.groupManagement(add);
+      if (!reply.isSuccess()) {
+        throw new IOException("cannot start the replica of a partition: " + reply);
       }
+      ElectionTimeouts.install(server.getDivision(id));
     }
     var replica =
         new RaftReplica(
@@ -281,17 +259,44 @@ final class RaftReplica implements AutoCloseable {
     return replica;
   }
 
-  /** Returns the time after which this replica stands for the first election in a partition. */
-  private Duration firstElection(ReplicaMembership membership) {
-    var leader = leader();
-    if (leader.isEmpty()
-        || !(membership instanceof ReplicaMembership.InitialMember(var group, var self, var _))) {
-      // All replicas are starting.
-      return ELECTION_TIMEOUT_MIN;
+  private static void setElectionTimeouts(RaftProperties properties, boolean isCandidate) {
+    var min = isCandidate ? millis(ELECTION_TIMEOUT_MIN.toMillis()) : NEVER;
+    var max = isCandidate ? millis(ELECTION_TIMEOUT_MAX.toMillis()) : NEVER;
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, min);
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, max);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
+  }
+
+  /**
+   * Stands for the first election of a new partition as soon as a majority of its replicas runs.
+   * Otherwise its clients would wait for a timeout.
+   */
+  void standFirst(ReplicaConnections connections) throws IOException {
+    var others = new MajorityPoll(division, connections, Kind.TERM);
+    var deadline = Deadline.after(ELECTION_TIMEOUT_MAX);
+    while (division.getInfo().getCurrentTerm() == PartitionFolders.FIRST_TERM
+        && !deadline.left().isZero()) {
+      if (others.ask().handle((_, failure) -> failure == null).join()) {
+        var self = server.getId().toByteString();
+        var request =
+            RaftRpcRequestProto.newBuilder()
+                .setRequestorId(self)
+                .setReplyId(self)
+                .setRaftGroupId(
+                    RaftGroupIdProto.newBuilder()
+                        .setId(division.getMemberId().getGroupId().toByteString()));
+        // Ratis refuses this if a later term has begun.
+        var lastEntry = TermIndexProto.newBuilder().setTerm(PartitionFolders.FIRST_TERM);
+        server.startLeaderElection(
+            StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(request)
+                .setLeaderLastEntry(lastEntry)
+                .build());
+        return;
+      }
+      pause(Duration.ofMillis(10));
     }
-    return group.firstCandidate(leader.get()).filter(self::equals).isPresent()
-        ? FIRST_ELECTION_TIMEOUT
-        : ELECTION_TIMEOUT_MAX;
   }
 
   private static void configureStandalone(RaftProperties properties) {
@@ -310,8 +315,7 @@ final class RaftReplica implements AutoCloseable {
     // Ratis waits eight times as long for a replica that goes offline while it receives a snapshot.
     GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
         properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
-    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(ELECTION_TIMEOUT_MIN.toMillis()));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
+    setElectionTimeouts(properties, true);
     // The server reads this once, for votes.
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ElectionTimeouts.LONGEST);
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
@@ -454,7 +458,7 @@ final class RaftReplica implements AutoCloseable {
     configuration.getPreviousPeers().forEach(peer -> all.add(peer.getId().toString()));
     var responsive = new HashSet<>(Set.of(division.getId().toString()));
     for (var each : division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList()) {
-      if (each.getLastRpcElapsedTimeMs() < MAX_SILENCE.toMillis()) {
+      if (each.getLastRpcElapsedTimeMs() < IndexMembers.MAX_SILENCE.toMillis()) {
         responsive.add(RaftPeerId.valueOf(each.getId().getId()).toString());
       }
     }

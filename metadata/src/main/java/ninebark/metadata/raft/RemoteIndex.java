@@ -98,12 +98,9 @@ public final class RemoteIndex implements PartitionClient {
       throws IOException {
     var client = LeaderClient.open(group, transport);
     client.setServers(servers);
-    var index =
-        new RemoteIndex(
-            config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
-    // Its replicas finish an upgrade by themselves: only they ask all servers.
-    index.freeSpace.start();
-    return index;
+    // It polls nothing: the first partition is on all servers, and knows their space and releases.
+    return new RemoteIndex(
+        config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
   }
 
   /** Returns the members of the group as they were at most half a minute ago. */
@@ -116,7 +113,7 @@ public final class RemoteIndex implements PartitionClient {
       throws IOException {
     for (var command : commands) {
       featureGate.require(command);
-      freeSpace.require(command);
+      FreeSpaceGuard.require(command, freeSpace::fullReason);
     }
     return batcher.submitAll(commands);
   }

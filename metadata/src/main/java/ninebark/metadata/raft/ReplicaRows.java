@@ -162,7 +162,10 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
    * @return true if the entry split this partition
    */
   boolean write(Draft changes, AppliedPosition position) throws IOException {
-    boolean splits = changes.isChanged(Family.SYSTEM, RowKeys.SPLIT);
+    // A new partition begins by deleting that row.
+    boolean splits =
+        changes.isChanged(Family.SYSTEM, RowKeys.SPLIT)
+            && changes.get(Family.SYSTEM, RowKeys.SPLIT).isPresent();
     if (splits) {
       changes.put(
           Family.SYSTEM,
@@ -279,7 +282,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
             ? (byLoad ? load.middle().filter(range::contains) : middle(range))
             : new PartitionUse(
                 PartitionUse.Members.alone(folder.replica()),
-                store.count(Family.OBJECTS) + store.count(Family.VERSIONS),
+                PartitionState.versionCount(store.live()),
                 store.bytes(),
                 load.requestsPerMinute(),
                 load.hottest(),

@@ -35,6 +35,11 @@ final class ReplicaService implements GrpcServices.Customizer {
   private static final Logger LIBRARY = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
 
   static {
+    silenceLibrary();
+  }
+
+  /** Must be called before gRPC is used for the first time. */
+  static void silenceLibrary() {
     LIBRARY.setLevel(Level.WARNING);
   }
 

@@ -400,11 +400,6 @@ public final class RocksRowStore implements AutoCloseable {
     return sum;
   }
 
-  /** Estimates the number of rows of one kind. */
-  public long count(Family family) throws IOException {
-    return property(families.get(family), "rocksdb.estimate-num-keys");
-  }
-
   private long property(ColumnFamilyHandle family, String name) throws IOException {
     try {
       return db.getLongProperty(family, name);

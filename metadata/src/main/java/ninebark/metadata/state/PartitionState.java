@@ -35,6 +35,22 @@ public final class PartitionState {
     return boundsOf(IndexState.of(rows), rows);
   }
 
+  /**
+   * Returns the number of versions in these rows; until they are trimmed, with those of the split.
+   */
+  public static long versionCount(Rows rows) {
+    var bounds = boundsOf(rows);
+    long count = 0;
+    for (var counter : rows.all(Family.COUNTERS, RowKeys.bucketCounters())) {
+      var bucket = RowKeys.countedBucketOf(counter.key());
+      if (bounds.has(bucket)) {
+        var use = BucketUse.of(rows, bucket);
+        count += use.objects() + use.noncurrent();
+      }
+    }
+    return count;
+  }
+
   /** Returns true unless the rows still contain keys of another partition. */
   public static boolean isTrimmed(Rows rows) {
     return PartitionTrim.isDone(rows);

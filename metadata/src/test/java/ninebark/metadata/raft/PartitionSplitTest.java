@@ -255,6 +255,31 @@ class PartitionSplitTest {
     }
   }
 
+  /** Prints how long requests wait for a split, in a JVM that has made some. */
+  @Test
+  @Tag("soak")
+  void a_partition_is_split_again_and_again() throws Exception {
+    try (var replicas =
+        new TestGroup(folder, 3, IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMillis(500)))) {
+      replicas.startAll();
+      connect(replicas.group);
+      var load = load();
+      try (load) {
+        for (int round = 0; round < Integer.getInteger("splits", 20); round++) {
+          load.untilAllWritten(System.nanoTime());
+          for (int i = 0; i < REGISTERS; i++) {
+            load.slowest.set(i, 0);
+          }
+          split(4);
+          load.untilAllWritten(System.nanoTime());
+          System.out.println("MEASURED split at 4, slowest requests in ms " + load.slowest);
+          merge(bounds(1).own().orElseThrow().group());
+        }
+      }
+      load.check(clients.getLast());
+    }
+  }
+
   /** Lets another replica lead each partition. */
   private static void changeLeaders(TestGroup replicas) {
     for (var replica : replicas.replicas()) {

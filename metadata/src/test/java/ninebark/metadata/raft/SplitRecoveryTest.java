@@ -30,7 +30,6 @@ import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.state.IndexStateMachine;
 import ninebark.metadata.state.QueryEvaluator;
-import ninebark.metadata.state.StateHash;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Test;
@@ -116,7 +115,7 @@ class SplitRecoveryTest {
       throws IOException {
     try (var index = IndexFolder.open(path, "r1", GROUP);
         var rows = ReplicaRows.open(index, memory)) {
-      var folders = new PartitionFolders(path, "r1", memory, observer);
+      var folders = new PartitionFolders(path, "r1", observer);
       var partitions = new Partitions(folders, observer);
       partitions.complete(rows.store());
       for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
@@ -130,12 +129,12 @@ class SplitRecoveryTest {
           rows.flush();
         }
       }
-      var next = folders.of(NEXT);
-      var partition = folders.begin(NEXT).orElseThrow();
-      assertThat(folders.begin(NEXT)).contains(partition);
-      try (var created = RocksRowStore.open(next.resolve("rows"), memory)) {
-        checkOwners(rows, created, partition);
-        return new Outcome(rows.stateHash(), StateHash.of(created.live()));
+      try (var next = IndexFolder.open(folders.of(NEXT), "r1", NEXT);
+          var created = ReplicaRows.open(next, memory)) {
+        var partition = folders.begin(next, created).orElseThrow();
+        assertThat(folders.begin(next, created)).contains(partition);
+        checkOwners(rows, created.store(), partition);
+        return new Outcome(rows.stateHash(), created.stateHash());
       }
     }
   }

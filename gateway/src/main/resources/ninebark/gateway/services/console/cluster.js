@@ -313,7 +313,7 @@ function Replicas({replicas}) {
 }
 
 function Partitions({partitions}) {
-  return html`<section class="panel"><h2>Index partitions</h2>
+  return html`<section class="panel across"><h2>Index partitions</h2>
     <${Table} caption="Index partitions" rows=${partitions.map(one => ({...one, key: one.number}))} columns=${[
       {name: 'partition', of: one => one.number},
       {name: 'leader', of: one => one.leader},
