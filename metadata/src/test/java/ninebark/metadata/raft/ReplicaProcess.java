@@ -7,6 +7,7 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,6 +102,10 @@ final class ReplicaProcess {
   /** Ends the process like kill -9 after this step of the next split. */
   void haltAfter(Partitions.Step step) throws IOException {
     var _ = send("halt " + step);
+  }
+
+  Duration cpuTime() {
+    return process.info().totalCpuDuration().orElseThrow();
   }
 
   void signal(String name) throws Exception {
