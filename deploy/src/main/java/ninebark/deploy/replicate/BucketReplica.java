@@ -80,9 +80,9 @@ final class BucketReplica implements Consumer {
   private static final long QUICK_NANOS = 100_000_000;
 
   /** Pause after copies that yield to clients, as a multiple of the time that they took. */
-  private static final int REST_FACTOR = 2;
+  private static final int REST_FACTOR = 8;
 
-  private static final long MAX_REST_NANOS = 200_000_000;
+  private static final long MAX_REST_NANOS = 300_000_000;
 
   private final Index index;
   private final Bucket bucket;
