@@ -209,7 +209,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
   }
 
   private synchronized void forgetDeleted() throws IOException {
-    for (var each : replicas.entrySet()) {
+    for (var each : Map.copyOf(replicas).entrySet()) {
       if (each.getValue().isDeleted()) {
         replicas.remove(each.getKey());
         each.getValue().close();
