@@ -163,13 +163,13 @@ final class IndexCommand extends CommandGroup {
         var rows = cluster.partitions(index).partitions();
         var moved = balancer.moveReplica(rows);
         if (moved.isEmpty() && PartitionBalancer.isSettled(rows)) {
-          break;
+          print(members);
+          requireMoved(rows);
+          return;
         }
         moved.ifPresent(this::report);
         Thread.sleep(POLL_INTERVAL);
       }
-      print(members);
-      requireMoved(cluster.partitions(index).partitions());
     }
   }
 
@@ -177,7 +177,7 @@ final class IndexCommand extends CommandGroup {
     for (var row : rows) {
       if (!rows.getFirst().use().members().all().containsAll(row.use().members().all())) {
         throw new IOException(
-            "partition %d is still on %s. Free space on another replica, and repeat the command"
+            "partition %d: still on %s, because no other replica is online and has room. Start one or free space there, and repeat the command"
                 .formatted(row.number(), row.replicas()));
       }
     }

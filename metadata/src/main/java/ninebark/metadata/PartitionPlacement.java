@@ -16,7 +16,7 @@ import ninebark.metadata.Partition.Replica;
  * partition is on all servers, so it is never placed. Pure.
  */
 public final class PartitionPlacement {
-  /** Up to so many servers, each has all partitions: their number says how many may fail. */
+  /** Up to so many servers, each has all partitions, so that two of five may fail. */
   private static final int MAX_FULL_REPLICAS = 5;
 
   /** Replicas of a partition if there are more servers. */

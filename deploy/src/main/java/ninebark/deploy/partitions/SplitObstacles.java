@@ -19,7 +19,7 @@ public final class SplitObstacles {
    * @param partitions all of them
    */
   static Optional<String> find(Index index, List<PartitionList.Row> partitions) throws IOException {
-    if (!partitions.stream().allMatch(row -> row.use().members().isSettled())) {
+    if (!PartitionBalancer.isSettled(partitions)) {
       return Optional.of("a replica is being moved");
     }
     return partitions.stream().allMatch(row -> row.use().isTrimmed())

@@ -8,8 +8,8 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 
 /**
- * Lets copies that catch up leave processors to clients. They do so only while they gain on the new
- * changes quickly, so they always reach the end. Threads: safe.
+ * Throttles the replication of a backlog while clients are busy. The throttle applies only while
+ * the backlog shrinks quickly, so replication always catches up. Threads: safe.
  */
 final class CatchUp {
   /** Time between two decisions; longer than the time between two saved positions. */

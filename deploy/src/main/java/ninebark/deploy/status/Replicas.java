@@ -7,19 +7,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.partitions.PartitionList;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.raft.IndexMembers;
 
 /** The known state of the index replicas. */
 sealed interface Replicas {
-  /** A follower that has not responded for this long counts as offline. */
-  Duration TIMEOUT = Duration.ofSeconds(3);
-
   /**
    * One of several replicas, with the time since its last response to the leader, and the committed
    * log entries that it has not confirmed. Its AZ is "?" if the configuration lacks it.
    */
   record Replica(String name, String az, boolean isLeader, Duration silence, long lagEntries) {
+    static Replica offline(String name, String az) {
+      return new Replica(name, az, false, IndexMembers.MAX_SILENCE, 0);
+    }
+
     boolean isOnline() {
-      return silence.compareTo(TIMEOUT) < 0;
+      return silence.compareTo(IndexMembers.MAX_SILENCE) < 0;
     }
   }
 
@@ -48,7 +50,7 @@ sealed interface Replicas {
                       all.stream()
                           .filter(one -> one.name().equals(id))
                           .findFirst()
-                          .orElse(new Replica(id, "?", false, TIMEOUT, 0)))
+                          .orElse(Replica.offline(id, "?")))
               .toList());
     }
 
@@ -71,11 +73,7 @@ sealed interface Replicas {
     private Reported without(List<String> names) {
       return new Reported(
           all.stream()
-              .map(
-                  one ->
-                      names.contains(one.name)
-                          ? new Replica(one.name, one.az, false, TIMEOUT, 0)
-                          : one)
+              .map(one -> names.contains(one.name) ? Replica.offline(one.name, one.az) : one)
               .toList());
     }
 

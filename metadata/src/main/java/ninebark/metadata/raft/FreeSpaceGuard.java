@@ -13,7 +13,6 @@ import ninebark.metadata.Command;
 import ninebark.metadata.IndexFullException;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.rows.CommandFormat;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
@@ -212,7 +211,8 @@ final class FreeSpaceGuard implements AutoCloseable {
   private static boolean growsIndex(Command<?> command) {
     return switch (command) {
       case Command.Requested(var _, var _, var inner) -> growsIndex(inner);
-      case Command.InPartition(var _, var inner) -> growsIndex(CommandFormat.decode(inner));
+      // PartitionedIndex has checked the command before it encoded it.
+      case Command.InPartition _ -> false;
       case Command.Transferred(var _, var inner) -> growsIndex(inner);
       case Command.CopySetting(var _, var inner) -> growsIndex(inner);
       case Command.CreateBucket _,

@@ -49,7 +49,7 @@ public final class IndexMembers implements AutoCloseable {
   private static final int MAX_JOIN_ATTEMPTS = 8;
 
   /** A follower that has not responded for so long counts as offline. */
-  static final Duration MAX_SILENCE = Duration.ofSeconds(3);
+  public static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
   private final IndexGroup configured;
   private final LeaderClient client;

@@ -9,7 +9,7 @@ import ninebark.metadata.message.InvitationFormat;
 import ninebark.metadata.raft.ReplicaService.Kind;
 
 /**
- * This server of the index, as its replicas of the partitions behind the first one use it.
+ * An index server as seen by its {@link PartitionReplica}s: starts them, and reaches other servers.
  *
  * @param first its replica of the first partition, which knows all servers
  * @param configured the servers in its configuration

@@ -17,7 +17,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Asks so many other replicas of a group that they are a majority together with this one.
+ * Sends a request to a majority of a Raft group. This replica counts as one of the majority.
  *
  * <p>Threads: safe. Waiting callers share one round, and a round begins after all of them arrived.
  */

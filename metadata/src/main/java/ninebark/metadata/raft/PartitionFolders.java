@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folders of the partitions behind the first one on this server.
+ * The folders of this server's replicas of all partitions except the first one.
  *
  * <pre>
  * partitions/GROUP/         folder of a replica, see {@link IndexFolder}

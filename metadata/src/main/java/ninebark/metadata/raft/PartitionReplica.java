@@ -19,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server's replica of a partition behind the first one, from its start until it is deleted.
+ * This server's replica of a partition other than the first one, from its start until it is
+ * deleted.
  *
  * <p>As the leader, it gives the group the members that {@link Partition#replicas} names. If its
  * files are damaged, it re-syncs them like {@link SelfRepairingIndex}. It deletes itself when the
@@ -254,8 +255,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       }
     } catch (IOException failure) {
       throw new IOException(
-          "damaged. It is re-synced as soon as a majority of healthy replicas is available; without one, run 'ninebark recover index'. Now: "
-              + failure.getMessage(),
+          "cannot re-sync this replica yet: %s. Start the other replicas of its partition; if they are lost, run 'ninebark recover index'"
+              .formatted(failure.getMessage()),
           failure);
     }
     ReplicaResync.begin(path);

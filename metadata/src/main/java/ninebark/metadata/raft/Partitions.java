@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server's replicas of the partitions behind the first one.
+ * This server's replicas of all partitions except the first one.
  *
  * <p>When the entry that splits a partition is applied, its rows are copied by hard links. No later
  * entry is applied before the copy is durable. So each replica creates the new partition from the
