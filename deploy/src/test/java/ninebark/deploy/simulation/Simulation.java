@@ -48,6 +48,8 @@ final class Simulation {
    * planted fault was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
+    // Before randomness is simulated: two processes would choose the same temporary file.
+    loadLibraries();
     SimulatedRandom.install();
     Scheduler.stopUnblocker();
     if (arguments[0].equals("poll")) {
@@ -58,7 +60,6 @@ final class Simulation {
     }
     // Repairs wait until the fastest codec of this processor is known.
     var _ = Codecs.selectWithin(Duration.ofMinutes(1));
-    loadLibraries();
     // The first use of a class may need more steps, so it must not be part of a history.
     var _ = simulate(0, ReplicatedLog.Fault.NONE, Duration.ofSeconds(10));
     boolean isGood =
@@ -252,13 +253,16 @@ final class Simulation {
   }
 
   private static void report(int count, Duration simulated, long requests, int broken) {
+    // A night shows by this whether ended clusters stay in memory.
+    System.gc();
     System.out.printf(
         "%d clusters, %.1f simulated hours with %.1f requests per minute, %d s of CPU time,"
-            + " %d broken guarantees%n",
+            + " %d MiB of heap, %d broken guarantees%n",
         count,
         simulated.toMillis() / 3_600_000.0,
         requests * 60_000.0 / Math.max(1, simulated.toMillis()),
         ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toSeconds(),
+        (Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory()) >> 20,
         broken);
   }
 }

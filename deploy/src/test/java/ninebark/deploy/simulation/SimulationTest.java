@@ -34,7 +34,7 @@ class SimulationTest {
   private static final String LONG_RUN = "ninebark.minutes";
 
   /** Time to simulate new clusters in each build. */
-  private static final long USUAL_SECONDS = 25;
+  private static final long USUAL_SECONDS = 120;
 
   /** Time to find a fault that was put into the store. */
   private static final String SECONDS = "600";

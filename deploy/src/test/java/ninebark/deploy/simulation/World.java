@@ -1,5 +1,6 @@
 package ninebark.deploy.simulation;
 
+import io.netty.resolver.DefaultAddressResolverGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -617,6 +618,8 @@ final class World {
    */
   void close() {
     scheduler.close();
+    // Netty would keep the event loops of killed processes, and by them the whole world.
+    DefaultAddressResolverGroup.INSTANCE.close();
     sites.forEach(site -> site.nodes.forEach(node -> node.disk().discard()));
   }
 
