@@ -15,6 +15,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Buckets as they were: {@code BUCKET_2026-12-24T18.30.00Z}. */
 class PastBucketTest {
+  private static final String REDIRECT = "x-amz-website-redirect-location";
+  private static final String ENCRYPTION = "x-amz-server-side-encryption";
+  private static final String KMS_KEY = ENCRYPTION + "-aws-kms-key-id";
+
   private static TestStore store;
   private static SignedHttp root;
 
@@ -177,6 +181,73 @@ class PastBucketTest {
     assertThat(root.head("/many/in/deleted").header("x-amz-tagging-count")).isEqualTo("1");
     assertThat(root.get("/many/out").text()).isEqualTo("new");
     assertThat(root.post(target, restore).xml().required("Restored")).isEqualTo("0");
+  }
+
+  private static void createWithAcls(String bucket) {
+    root.put("/" + bucket, "", "x-amz-object-ownership: ObjectWriter");
+    root.delete("/" + bucket + "?publicAccessBlock");
+    createVersioned(bucket);
+  }
+
+  @Test
+  void a_restored_object_has_its_acl_its_redirect_and_its_kms_key() throws InterruptedException {
+    createWithAcls("site");
+    root.put("/site/public", "old", "x-amz-acl: public-read");
+    root.put("/site/moved", "old", REDIRECT + ": /public");
+    root.put("/site/secret", "old", ENCRYPTION + ": aws:kms");
+    var secret = root.head("/site/secret");
+    var restore = restoreOf(now(), "");
+    List.of("public", "moved", "secret").forEach(key -> root.put("/site/" + key, "new"));
+
+    assertThat(root.post("/site?restore-versions", restore).xml().required("Restored"))
+        .isEqualTo("3");
+
+    assertThat(SignedHttp.anonymous(store).get("/site/public").text()).isEqualTo("old");
+    assertThat(root.head("/site/moved").header(REDIRECT)).isEqualTo("/public");
+    var restored = root.get("/site/secret");
+    assertThat(restored.text()).isEqualTo("old");
+    assertThat(restored.header(KMS_KEY)).isEqualTo(secret.header(KMS_KEY)).isNotEmpty();
+    assertThat(root.post("/site?restore-versions", restore).xml().required("Restored"))
+        .isEqualTo("0");
+  }
+
+  @Test
+  void a_restore_does_not_use_a_key_that_the_bucket_got_later() throws InterruptedException {
+    createVersioned("taken");
+    root.put("/taken/a", "old");
+    var etag = root.head("/taken/a").header("etag");
+    var restore = restoreOf(now(), "");
+    var withKms =
+        "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+            + "<SSEAlgorithm>aws:kms</SSEAlgorithm>"
+            + "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+    assertThat(root.put("/taken?encryption", withKms).status()).isEqualTo(200);
+    root.put("/taken/a", "new");
+
+    root.post("/taken?restore-versions", restore);
+
+    assertThat(root.head("/taken/a").header(ENCRYPTION)).isEqualTo("AES256");
+    assertThat(root.head("/taken/a").header("etag")).isEqualTo(etag);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "blocked, publicAccessBlock, <PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>",
+    "enforced, ownershipControls, <OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>"
+  })
+  void an_object_is_restored_as_private_if_its_acl_is_forbidden_now(
+      String bucket, String setting, String document) throws InterruptedException {
+    createWithAcls(bucket);
+    var path = "/" + bucket + "/a";
+    root.put(path, "old", "x-amz-acl: public-read");
+    var restore = restoreOf(now(), "");
+    root.put(path, "new");
+    assertThat(root.put("/" + bucket + "?" + setting, document).status()).isEqualTo(200);
+
+    root.post("/" + bucket + "?restore-versions", restore);
+
+    assertThat(root.get(path).text()).isEqualTo("old");
+    assertThat(SignedHttp.anonymous(store).get(path).outcome()).isEqualTo("403 AccessDenied");
   }
 
   @Test

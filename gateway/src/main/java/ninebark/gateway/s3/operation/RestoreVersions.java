@@ -20,6 +20,7 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlValues;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.protocol.request.PastBucket;
 import ninebark.gateway.protocol.request.Payload;
@@ -29,8 +30,11 @@ import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
+import ninebark.gateway.s3.parameter.Acls;
 import ninebark.gateway.s3.parameter.CopySource;
 import ninebark.gateway.s3.parameter.KeyEncoding;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
 import ninebark.gateway.s3.past.PastIndex;
 import ninebark.metadata.ChangedObjects;
@@ -209,7 +213,7 @@ record RestoreVersions(Backend backend) implements Operation {
                       + "?versionId="
                       + PercentCoding.encode(then.version().text()))
               .add("x-amz-storage-class", then.storageClass());
-      var copy = request.forObject(key, headers.build(), Payload.NONE);
+      var copy = request.forObject(key, headers.build().and(uncopied(then)), Payload.NONE);
       var access = Access.as(S3Operation.COPY_OBJECT, Optional.empty(), past.name(), key);
       var _ = backend.authorizer().authorize(copy, access);
       var source =
@@ -227,6 +231,20 @@ record RestoreVersions(Backend backend) implements Operation {
         return Optional.empty();
       }
       return Optional.of(new Copy(then, copy, planned));
+    }
+
+    /** Returns the headers for what a copy does not take from its source. */
+    private Headers uncopied(ObjectInfo version) throws IOException {
+      var redirect = Headers.builder();
+      version.headers().stream()
+          .filter(header -> header.name().equals(ObjectMetadata.REDIRECT))
+          .forEach(header -> redirect.add(header.name(), header.value()));
+      var headers = redirect.build().and(ObjectEncryption.toRequest(version.headers()));
+      var acl = new AccessControlList(version.owner(), version.grants());
+      // A private object is better than none.
+      return acl.grants().isEmpty() || !new Acls(backend).isPermitted(acl, request.bucket())
+          ? headers
+          : headers.and(acl.headers());
     }
 
     /** Copies versions, most of them in one write of the index. */

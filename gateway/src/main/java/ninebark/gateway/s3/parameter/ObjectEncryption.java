@@ -171,6 +171,15 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
         .findFirst();
   }
 
+  /** Returns the headers that give a new object the key of a stored one, whatever the default. */
+  public static Headers toRequest(List<Header> stored) {
+    var headers = Headers.builder();
+    addStoredTo(headers, stored);
+    var all = headers.build();
+    // Only its client could name a customer key.
+    return all.has(ALGORITHM) ? all : Headers.EMPTY;
+  }
+
   /** Returns the encryption attributes among the headers of a stored object. */
   public static List<Header> attributes(List<Header> stored) {
     return stored.stream().filter(header -> isAttribute(header.name())).toList();
