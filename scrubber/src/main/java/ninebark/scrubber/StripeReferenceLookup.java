@@ -28,7 +28,7 @@ record StripeReferenceLookup(Index index) implements Function<StripeKey, StripeR
     } catch (IOException offline) {
       // Repairing a shard of an orphan is harmless; not repairing a referenced one may lose data.
       LOG.debug("stripe {}: the index does not say whether it is referenced", stripe, offline);
-      return StripeReferenceState.UNDECIDED;
+      return StripeReferenceState.UNKNOWN;
     }
   }
 }

@@ -305,8 +305,7 @@ public final class RedundancyVerifier implements AutoCloseable {
     if (missing.isEmpty()) {
       return false;
     }
-    if (!isReadable(group, seen)
-        && referenceState.apply(seen.stripe()) != StripeReferenceState.REFERENCED) {
+    if (!isReadable(group, seen) && referenceState.apply(seen.stripe()).isUnreferenced()) {
       // The rest of a write that was never acknowledged; the consistency check erases it.
       return false;
     }

@@ -7,5 +7,13 @@ public enum StripeReferenceState {
   /** Unreferenced, but young enough that a commit may still reference it. */
   UNDECIDED,
   /** Unreferenced, and behind the GC watermark: the consistency check erases it. */
-  ORPHANED
+  ORPHANED,
+
+  /** The index did not respond. */
+  UNKNOWN;
+
+  /** Returns true if the index says that nothing references the stripe now. */
+  public boolean isUnreferenced() {
+    return this == UNDECIDED || this == ORPHANED;
+  }
 }

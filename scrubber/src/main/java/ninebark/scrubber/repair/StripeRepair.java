@@ -9,8 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import ninebark.erasure.Codec;
 import ninebark.erasure.Scheme;
@@ -22,6 +24,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.ShardMissingException;
 import org.slf4j.Logger;
@@ -36,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * repair reads no more than k times what it writes. A shard that was reported damaged is read once
  * more in addition, because it may have been repaired since.
  *
- * <p>Nothing is erased: a disk replaces an older record only when the new one is durable. A repair
- * that stops anywhere in between leaves the stripe as it was.
+ * <p>Nothing readable is erased: a disk replaces an older record only when the new one is durable.
+ * A repair that stops anywhere in between leaves the stripe as it was.
  *
  * <p>Threads: safe; a repair blocks its thread.
  */
@@ -76,6 +79,8 @@ final class StripeRepair {
     UNAVAILABLE
   }
 
+  private record DamagedShard(ShardDisk disk, ShardKey key) {}
+
   /** Frees memory while no repair runs. */
   void releaseMemory() {
     memoryPool.releaseMemory();
@@ -95,6 +100,7 @@ final class StripeRepair {
     private final StripeKey stripe;
     private final SegmentAllocator memory;
     private final Map<Integer, Found> results = new HashMap<>();
+    private final Queue<DamagedShard> damagedShards = new ConcurrentLinkedQueue<>();
     private long readBytes;
 
     Attempt(PlannedRepair plan, SegmentAllocator memory) {
@@ -108,7 +114,7 @@ final class StripeRepair {
       if (label.isEmpty()) {
         return isErased()
             ? new RepairOutcome.Unreferenced()
-            : attempted(ShardSet.EMPTY, "no shard has a readable label");
+            : beyondRepair(ShardSet.EMPTY, "no shard has a readable label");
       }
       if (!label.get().scheme().equals(plan.group().scheme())) {
         return attempted(
@@ -129,7 +135,27 @@ final class StripeRepair {
       var found = Set.copyOf(results.values());
       return found.equals(Set.of(Found.MISSING))
           || (found.equals(Set.of(Found.MISSING, Found.UNAVAILABLE))
-              && referenceState.apply(stripe) != StripeReferenceState.REFERENCED);
+              && referenceState.apply(stripe).isUnreferenced());
+    }
+
+    /**
+     * Ends an attempt that found too few shards. They may be the rest of a failed upload. Its
+     * damaged shards are erased then: until the consistency check does that hours later, the group
+     * would count as incomplete, and no disk of it could be drained.
+     */
+    private RepairOutcome beyondRepair(ShardSet intact, String problem) {
+      if (results.containsValue(Found.UNAVAILABLE)
+          || !referenceState.apply(stripe).isUnreferenced()) {
+        return attempted(intact, problem);
+      }
+      try {
+        for (var each : damagedShards) {
+          each.disk.erase(List.of(each.key));
+        }
+        return new RepairOutcome.Unreferenced();
+      } catch (IOException failure) {
+        return attempted(intact, "its unreferenced rest cannot be erased: " + failure.getMessage());
+      }
     }
 
     /** Returns the label of a shard, if possible of one that is not lost. */
@@ -177,7 +203,10 @@ final class StripeRepair {
       }
       readEnough(bytes);
       if (!bytes.isEnough()) {
-        return attempted(intact, tooFew(bytes));
+        readAll(bytes);
+      }
+      if (!bytes.isEnough()) {
+        return beyondRepair(intact, tooFew(bytes));
       }
       // One pass over the shards that were read: reading them from memory again costs as much as
       // decoding.
@@ -498,6 +527,7 @@ final class StripeRepair {
         return Found.MISSING;
       } catch (ShardDamagedException damaged) {
         LOG.debug("shard {} is damaged", stripe.shard(shard), damaged);
+        damagedShards.add(new DamagedShard(disk.get(), stripe.shard(shard)));
         return Found.DAMAGED;
       } catch (InterruptedIOException _) {
         Thread.currentThread().interrupt();

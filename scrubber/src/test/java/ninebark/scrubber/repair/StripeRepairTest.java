@@ -220,6 +220,38 @@ class StripeRepairTest {
     assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
   }
 
+  /** Found by the simulation: such a rest kept its group incomplete, and a drain waiting. */
+  @Test
+  void the_damaged_rest_of_an_unreferenced_stripe_is_erased() throws Exception {
+    for (boolean hasLabel : new boolean[] {true, false}) {
+      var stripe = write();
+      var key = stripe.key().shard(0);
+      var disk = cluster.assignedDisk(key);
+      for (int shard = 1; shard < SCHEME.n(); shard++) {
+        lose(stripe, shard);
+      }
+      if (hasLabel) {
+        disk.flip(key, 7);
+      } else {
+        disk.damageHeader(key);
+      }
+      var plan = plan(stripe, ShardSet.of(0), ShardSet.EMPTY);
+      for (var state : List.of(StripeReferenceState.REFERENCED, StripeReferenceState.UNKNOWN)) {
+        referenceState = state;
+        assertThat(repair().run(plan)).isInstanceOf(RepairOutcome.Attempted.class);
+      }
+      referenceState = StripeReferenceState.UNDECIDED;
+      var other = cluster.assignedDisk(stripe.key().shard(1));
+      other.state = DiskState.OFFLINE;
+      assertThat(repair().run(plan)).isInstanceOf(RepairOutcome.Attempted.class);
+      assertThat(disk.holds(key)).isTrue();
+
+      other.state = DiskState.UP;
+      assertThat(repair().run(plan)).isEqualTo(new RepairOutcome.Unreferenced());
+      assertThat(disk.holds(key)).isFalse();
+    }
+  }
+
   @Test
   void a_wrong_shard_with_right_checksums_is_detected_and_not_used() throws Exception {
     for (int liar = 1; liar < SCHEME.n(); liar++) {
