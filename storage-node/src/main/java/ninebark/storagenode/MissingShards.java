@@ -50,6 +50,11 @@ public record MissingShards(
     return shards;
   }
 
+  /** Returns the positions that are unverified, or part of a gap. */
+  public ShardSet reportedShards() {
+    return gaps.keySet().stream().reduce(unverifiedShards(), ShardSet::plus);
+  }
+
   /** Returns the sets of shards that one stripe may lack, if some positions cannot be read. */
   public List<ShardSet> possible(ShardSet absent) {
     var anyStripe = absent.plus(unverifiedShards());

@@ -305,8 +305,11 @@ public final class RedundancyVerifier implements AutoCloseable {
     if (missing.isEmpty()) {
       return false;
     }
-    if (!isReadable(group, seen) && referenceState.apply(seen.stripe()).isUnreferenced()) {
-      // The rest of a write that was never acknowledged; the consistency check erases it.
+    boolean isReported = !missing.common(group.missing().reportedShards()).isEmpty();
+    if (!(isReported && isReadable(group, seen))
+        && referenceState.apply(seen.stripe()).isUnreferenced()) {
+      // The rest of a failed write or of a deleted object; the consistency check erases it. A write
+      // in progress reports by itself which shards it could not store.
       return false;
     }
     while (!repairs.hasRoom()) {
