@@ -98,12 +98,16 @@ record SlowOperationResponse(Responses responses, RequestFailures failures, Dura
   }
 
   private S3Exception recordFailure(AccessRecord accessRecord, Throwable cause) {
+    S3Exception error;
     if (cause instanceof S3Exception refused) {
-      accessRecord.errorCode = refused.error().code();
-      return refused;
+      error = refused;
+    } else {
+      failures.record(accessRecord.status, Optional.of(cause));
+      error = ErrorMapping.error(cause, accessRecord);
     }
-    failures.record(accessRecord.status, Optional.of(cause));
-    return ErrorMapping.error(cause, accessRecord);
+    // The status is 200, so logs show the failure only by this.
+    accessRecord.errorCode = error.error().code();
+    return error;
   }
 
   private static IOException unwrap(ExecutionException failed) {

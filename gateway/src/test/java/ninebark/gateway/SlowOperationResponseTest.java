@@ -2,10 +2,16 @@ package ninebark.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
@@ -16,6 +22,7 @@ import ninebark.metadata.Reply;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests that a long completion keeps its connection alive and can still fail. */
 class SlowOperationResponseTest {
@@ -157,6 +164,39 @@ class SlowOperationResponseTest {
       assertThat(error.required("Message")).doesNotContain("secret");
     } finally {
       index.outcome = UnaryOperator.identity();
+    }
+  }
+
+  @Test
+  void the_access_log_names_a_failure_after_the_response_started() throws Exception {
+    index.outcome =
+        done -> {
+          throw new IllegalStateException("a bug");
+        };
+    var line = new CompletableFuture<String>();
+    var appender =
+        new AppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            var text = event.getFormattedMessage();
+            if (text.contains("CompleteMultipartUpload") && text.contains("logged")) {
+              line.complete(text);
+            }
+          }
+        };
+    appender.start();
+    var log = (Logger) LoggerFactory.getLogger("ninebark.access");
+    var level = log.getLevel();
+    log.setLevel(Level.INFO);
+    log.addAppender(appender);
+    try (var client = connect()) {
+      complete(client, "logged");
+      var _ = awaitDocument(client);
+      assertThat(line.get(30, TimeUnit.SECONDS)).contains("\"error\":\"InternalError\"");
+    } finally {
+      index.outcome = UnaryOperator.identity();
+      log.detachAppender(appender);
+      log.setLevel(level);
     }
   }
 
