@@ -52,7 +52,13 @@ final class Clients {
   private static final Pattern SIZE = Pattern.compile("<Size>(\\d+)</Size>");
 
   /** Errors of requests that met a fault. */
-  private static final Set<String> UNAVAILABLE = Set.of("InternalError", "RequestTimeout");
+  private static final Set<String> UNAVAILABLE =
+      Set.of(
+          "InternalError",
+          "RequestTimeout",
+          "ServiceUnavailable",
+          "SlowDown",
+          "InsufficientStorage");
 
   private static final Signer SIGNER =
       new Signer(SimulatedGateway.ACCESS_KEY, SimulatedGateway.SECRET_KEY, "us-east-1");
@@ -208,6 +214,9 @@ final class Clients {
                     response.status(),
                     error,
                     response.element("Message").orElse("")));
+      }
+      if (response.status() == 200 && !error.isEmpty() && !method.equals("GET")) {
+        throw unexpected(method + " " + path, response);
       }
       return response;
     }

@@ -98,10 +98,8 @@ final class ReplicatedLog {
     private void applySome() {
       if (applied < firstIndex - 1) {
         // The entries are gone: the replica gets the snapshot of another one.
-        var newest =
-            replicas.stream().max((a, b) -> Long.compare(a.snapshotIndex, b.snapshotIndex));
-        rows = newest.orElseThrow().snapshot.copy();
-        applied = newest.orElseThrow().snapshotIndex;
+        rows = newestSnapshot.copy();
+        applied = newestSnapshotIndex;
         if (fault == Fault.INCOMPLETE_SNAPSHOT) {
           applied++;
         }
@@ -127,7 +125,7 @@ final class ReplicatedLog {
       if (applied - snapshotIndex >= SNAPSHOT_ENTRIES) {
         snapshot = rows.copy();
         snapshotIndex = applied;
-        trim();
+        trim(snapshot, snapshotIndex);
       }
     }
 
@@ -195,6 +193,11 @@ final class ReplicatedLog {
 
   private long firstIndex = 1;
 
+  /** Replaces the entries before the first one, also after its replica has left. */
+  private MemoryRows newestSnapshot = new MemoryRows();
+
+  private long newestSnapshotIndex;
+
   /** The replica that a majority has elected; it may not be able to reach them any more. */
   private Replica leader;
 
@@ -236,8 +239,12 @@ final class ReplicatedLog {
     return firstIndex - 1 + entries.size();
   }
 
-  private void trim() {
-    long keepFrom = replicas.stream().mapToLong(one -> one.snapshotIndex).max().orElseThrow() - 100;
+  private void trim(MemoryRows snapshot, long index) {
+    if (index > newestSnapshotIndex) {
+      newestSnapshot = snapshot;
+      newestSnapshotIndex = index;
+    }
+    long keepFrom = newestSnapshotIndex - 100;
     while (firstIndex < keepFrom) {
       entries.removeFirst();
       firstIndex++;

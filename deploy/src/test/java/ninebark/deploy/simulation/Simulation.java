@@ -253,7 +253,7 @@ final class Simulation {
   }
 
   private static void report(int count, Duration simulated, long requests, int broken) {
-    // A night shows by this whether ended clusters stay in memory.
+    // The heap then shows how much of ended clusters stays in memory.
     System.gc();
     System.out.printf(
         "%d clusters, %.1f simulated hours with %.1f requests per minute, %d s of CPU time,"

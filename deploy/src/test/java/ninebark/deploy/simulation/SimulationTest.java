@@ -1,6 +1,7 @@
 package ninebark.deploy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import java.io.File;
@@ -17,6 +18,7 @@ import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +37,12 @@ class SimulationTest {
 
   /** Time to simulate new clusters in each build. */
   private static final long USUAL_SECONDS = 120;
+
+  /**
+   * Time after which a long run starts new processes. The JVM keeps some threads of killed
+   * processes, and with them their clusters: a few MiB for each one that was simulated.
+   */
+  private static final long PROCESS_MINUTES = 45;
 
   /** Time to find a fault that was put into the store. */
   private static final String SECONDS = "600";
@@ -95,7 +103,7 @@ class SimulationTest {
                     ? "-XX:TieredStopAtLevel=1"
                     : "-XX:+TieredCompilation",
                 "-XX:+UseSerialGC",
-                "-Xmx1g",
+                "-Xmx2g",
                 "-Xshare:auto",
                 "-Xlog:disable",
                 "-Dlogback.configurationFile=simulation/log.xml",
@@ -208,13 +216,16 @@ class SimulationTest {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
     if (seed.isPresent()) {
       simulate("replay", seed.get().toString());
-    } else {
-      var minutes = Optional.ofNullable(Long.getLong(LONG_RUN));
+    } else if (Long.getLong(LONG_RUN) == null) {
       // In a build, other tests use the second processor.
-      simulate(
-          minutes.isPresent() ? 2 : 1,
-          "run",
-          Long.toString(minutes.map(all -> 60 * all).orElse(USUAL_SECONDS)));
+      simulate("run", Long.toString(USUAL_SECONDS));
+    } else {
+      var parts = new ArrayList<Executable>();
+      for (long left = Long.getLong(LONG_RUN); left > 0; left -= PROCESS_MINUTES) {
+        var seconds = Long.toString(60 * Math.min(left, PROCESS_MINUTES));
+        parts.add(() -> simulate(2, "run", seconds));
+      }
+      assertAll(parts);
     }
   }
 }
