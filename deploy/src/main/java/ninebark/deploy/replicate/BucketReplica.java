@@ -8,7 +8,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.deploy.migrate.Differences;
 import ninebark.deploy.migrate.SourceBucket;
@@ -78,11 +77,6 @@ final class BucketReplica implements Consumer {
 
   /** Time in which no other process takes over and copies a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
-
-  /** Pause after copies that yield to clients, as a multiple of the time that they took. */
-  private static final int REST_FACTOR = 8;
-
-  private static final long MAX_REST_NANOS = 300_000_000;
 
   private final Index index;
   private final Bucket bucket;
@@ -156,17 +150,6 @@ final class BucketReplica implements Consumer {
 
   @Override
   public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
-    long began = System.nanoTime();
-    int copied = copyChanges(changes);
-    if (parallelCount == 1) {
-      // See CatchUp. Even one copy at a time is much for a machine with two processors.
-      TimeUnit.NANOSECONDS.sleep(
-          Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
-    }
-    return copied;
-  }
-
-  private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
     if (changes.size() == 1 && batchCount(changes.getFirst()) == 1) {
       return receive(changes.getFirst()) ? 1 : 0;
     }

@@ -1,10 +1,15 @@
 package ninebark.deploy.replicate;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import ninebark.gateway.s3.feed.Consumer;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 
 /**
@@ -49,12 +54,14 @@ final class CatchUp {
     this.processorCount = processorCount;
   }
 
-  /**
-   * Returns the number of keys that a consumer copies at the same time in the next seconds.
-   *
-   * @param most the number at full speed
-   */
-  synchronized int parallelCount(ChangeFeed feed, String consumer, int most) {
+  /** Returns the consumer for the next seconds: this one, or a slower form of it. */
+  Consumer throttle(ChangeFeed feed, String name, Consumer consumer) {
+    return yields(feed, name) && processorCount < ENOUGH_PROCESSORS
+        ? new Yielding(consumer, processorCount)
+        : consumer;
+  }
+
+  private synchronized boolean yields(ChangeFeed feed, String consumer) {
     var recipient = new Recipient(feed.bucket().id(), feed.partition(), consumer);
     long now = nanoClock.getAsLong();
     var sample = samples.get(recipient);
@@ -69,8 +76,55 @@ final class CatchUp {
       samples.values().removeIf(old -> now - old.nanos > MEMORY.toNanos());
       samples.put(recipient, sample);
     }
-    return sample.yields
-        ? Math.clamp((long) most * processorCount / ENOUGH_PROCESSORS, 1, most)
-        : most;
+    return sample.yields;
+  }
+
+  /** A consumer that gets fewer changes at the same time, and rests if that is only one. */
+  private record Yielding(Consumer consumer, int processorCount) implements Consumer {
+    /** Pause after copies, as a multiple of the time that they took. */
+    private static final int REST_FACTOR = 8;
+
+    private static final long MAX_REST_NANOS = 300_000_000;
+
+    private int share(int most) {
+      return Math.max(1, most * processorCount / ENOUGH_PROCESSORS);
+    }
+
+    @Override
+    public int parallelCount() {
+      return share(consumer.parallelCount());
+    }
+
+    @Override
+    public int groupCount() {
+      return share(consumer.groupCount());
+    }
+
+    @Override
+    public int batchCount(Change change) {
+      return consumer.batchCount(change);
+    }
+
+    @Override
+    public boolean receive(Change change) throws IOException, InterruptedException {
+      return consumer.receive(change);
+    }
+
+    @Override
+    public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
+      long began = System.nanoTime();
+      int count = consumer.receiveAll(changes);
+      // Even one copy at a time is much for a machine with two processors.
+      if (parallelCount() == 1) {
+        TimeUnit.NANOSECONDS.sleep(
+            Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
+      }
+      return count;
+    }
+
+    @Override
+    public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+      consumer.miss(gaps);
+    }
   }
 }

@@ -274,33 +274,35 @@ public final class Replication implements Consumers {
     try {
       var connection = connect(target);
       var owner = own.actingFor(bucket.owner());
-      return switch (target.form()) {
-        case Form.Replica() ->
-            new BucketReplica(
-                index,
-                bucket,
-                target,
-                document,
-                owner,
-                connection.client.actingFor(bucket.owner()),
-                cipher,
-                targets.progress().of(bucket.id(), name),
-                catchUp.parallelCount(feed, name, connection.parallelCount),
-                memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
-                connection.throttle);
-        case Form.Backup form ->
-            new BucketBackup(
-                index,
-                bucket,
-                target,
-                document,
-                owner,
-                folder(connection, target, form),
-                form,
-                connection.hasVersions,
-                targets.progress().of(bucket.id(), name),
-                connection.throttle);
-      };
+      var consumer =
+          switch (target.form()) {
+            case Form.Replica() ->
+                new BucketReplica(
+                    index,
+                    bucket,
+                    target,
+                    document,
+                    owner,
+                    connection.client.actingFor(bucket.owner()),
+                    cipher,
+                    targets.progress().of(bucket.id(), name),
+                    connection.parallelCount,
+                    memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
+                    connection.throttle);
+            case Form.Backup form ->
+                new BucketBackup(
+                    index,
+                    bucket,
+                    target,
+                    document,
+                    owner,
+                    folder(connection, target, form),
+                    form,
+                    connection.hasVersions,
+                    targets.progress().of(bucket.id(), name),
+                    connection.throttle);
+          };
+      return catchUp.throttle(feed, name, consumer);
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
     }

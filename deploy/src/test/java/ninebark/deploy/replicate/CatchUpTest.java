@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.gateway.s3.feed.Consumer;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import ninebark.metadata.PartitionBounds;
@@ -21,6 +23,22 @@ class CatchUpTest {
 
   /** Changes that each parallel copy sends between two decisions. */
   private static final int SPEED = 1_000;
+
+  private static final Consumer SITE =
+      new Consumer() {
+        @Override
+        public int parallelCount() {
+          return MOST;
+        }
+
+        @Override
+        public boolean receive(Change change) {
+          return true;
+        }
+
+        @Override
+        public void miss(List<Gap> gaps) {}
+      };
 
   private final Bucket bucket =
       ((Reply.CreateBucket.Created)
@@ -48,7 +66,7 @@ class CatchUpTest {
               Optional.empty(),
               Map.of("site", position),
               Optional.empty());
-      decisions.add(catchUp.parallelCount(feed, "site", MOST));
+      decisions.add(catchUp.throttle(feed, "site", SITE).parallelCount());
       assertThat(decisions).as("decisions until the copies have caught up").hasSizeLessThan(1_000);
       position += (long) SPEED * decisions.getLast();
       nanos += CatchUp.INTERVAL.toNanos();

@@ -160,14 +160,16 @@ final class SendingWindow implements AutoCloseable {
 
   /** Starts another thread if there is something to send for it. */
   private synchronized void startThread(Lane lane) {
-    if (!lane.ready.isEmpty() && !isStopped()) {
-      var consumer = lane.ready.element().consumer();
-      int most = lane == grouped ? consumer.groupCount() : consumer.parallelCount();
-      if (lane.running < most) {
-        threads.execute(() -> sendAll(lane));
-        lane.running++;
-      }
+    if (!lane.ready.isEmpty() && !isStopped() && lane.running < maxThreads(lane)) {
+      threads.execute(() -> sendAll(lane));
+      lane.running++;
     }
+  }
+
+  /** Returns the limit of the consumer that gets the next change. */
+  private int maxThreads(Lane lane) {
+    var consumer = lane.ready.element().consumer();
+    return lane == grouped ? consumer.groupCount() : consumer.parallelCount();
   }
 
   /** Sends changes until there are no more or the consumer fails. */
@@ -195,11 +197,11 @@ final class SendingWindow implements AutoCloseable {
     }
   }
 
-  /** Returns changes of different keys for one consumer; none if there is nothing to send. */
+  /** Returns changes of different keys for one consumer; none if this thread is not needed. */
   @SuppressWarnings("ReferenceEquality") // To compare the rules of consumers would take long.
   private synchronized List<Sending> next(Lane lane) {
     var batch = new ArrayList<Sending>();
-    if (isStopped() || lane.ready.isEmpty()) {
+    if (isStopped() || lane.ready.isEmpty() || lane.running > maxThreads(lane)) {
       return batch;
     }
     var first = lane.ready.remove();

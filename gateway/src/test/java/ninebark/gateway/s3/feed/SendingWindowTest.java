@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Change;
 import ninebark.metadata.ObjectKey;
@@ -113,6 +114,41 @@ class SendingWindowTest {
     }
     window.finish();
     assertThat(received).hasSize(100);
+  }
+
+  /** Otherwise, a backlog would go on at full speed while clients need the processors. */
+  @Test
+  void fewer_threads_send_if_the_consumer_takes_fewer_changes_now() throws Exception {
+    var allAdded = new CountDownLatch(1);
+    Receiver fast =
+        change -> {
+          allAdded.await();
+          return true;
+        };
+    var sending = new AtomicInteger();
+    var most = new AtomicInteger();
+    var slow =
+        new Receiver() {
+          @Override
+          public boolean receive(Change change) throws InterruptedException {
+            most.accumulateAndGet(sending.incrementAndGet(), Math::max);
+            Thread.sleep(1);
+            sending.decrementAndGet();
+            return received.add(change.sequence());
+          }
+
+          @Override
+          public int parallelCount() {
+            return 1;
+          }
+        };
+    for (int sequence = 1; sequence <= 60; sequence++) {
+      window.send(sequence <= 20 ? fast : slow, 0, change(sequence, "key-" + sequence));
+    }
+    allAdded.countDown();
+    window.finish();
+    assertThat(received).hasSize(40);
+    assertThat(most).hasValue(1);
   }
 
   @Test
