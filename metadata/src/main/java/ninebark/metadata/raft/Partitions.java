@@ -69,8 +69,11 @@ final class Partitions implements IndexInspector, AutoCloseable {
   /** Rows that one entry removes, so that every entry is applied quickly. */
   private static final int TRIMMED_ROWS = 200;
 
-  /** Pause between such entries, which leaves the replicas time for requests. */
-  private static final Duration TRIM_INTERVAL = Duration.ofMillis(20);
+  /**
+   * Pause after such an entry, as a multiple of the time that it took. So busy replicas trim more
+   * slowly, and have time for requests.
+   */
+  private static final int TRIM_REST_FACTOR = 4;
 
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
@@ -228,6 +231,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
     forgetDeleted();
     var all = all();
     trimmed.keySet().retainAll(all.stream().map(RaftIndex::group).toList());
+    long began = System.nanoTime();
     boolean isFinished = true;
     for (var each : all) {
       var bounds = each.bounds();
@@ -242,7 +246,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
         }
       }
     }
-    return isFinished ? IDLE_INTERVAL : TRIM_INTERVAL;
+    return isFinished
+        ? IDLE_INTERVAL
+        : Duration.ofNanos(
+            Math.min(IDLE_INTERVAL.toNanos(), TRIM_REST_FACTOR * (System.nanoTime() - began)));
   }
 
   /** Returns the replicas that run and are healthy. */

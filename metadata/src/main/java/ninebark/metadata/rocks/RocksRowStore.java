@@ -138,6 +138,8 @@ public final class RocksRowStore implements AutoCloseable {
             .setCreateMissingColumnFamilies(true)
             .setAtomicFlush(true)
             .setMaxOpenFiles(MAX_OPEN_FILES)
+            // Otherwise each column family starts 15 threads for a few files, while a split waits.
+            .setMaxFileOpeningThreads(1)
             .setMaxBackgroundJobs(2)
             .setWriteBufferManager(memory.writeBuffers())
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)

@@ -39,14 +39,20 @@ final class ReplicaProcess {
     return start(place, group, replicaId, "initial");
   }
 
+  /** Starts an initial member that takes snapshots as rarely as a server does. */
+  static ReplicaProcess startWithDefaults(Path place, IndexGroup group, String replicaId)
+      throws IOException {
+    return start(place, group, replicaId, "defaults");
+  }
+
   /** Starts a replica that waits until it is added. */
   static ReplicaProcess startJoining(Path place, IndexGroup group, String replicaId)
       throws IOException {
     return start(place, group, replicaId, "joining");
   }
 
-  private static ReplicaProcess start(
-      Path place, IndexGroup group, String replicaId, String membership) throws IOException {
+  private static ReplicaProcess start(Path place, IndexGroup group, String replicaId, String mode)
+      throws IOException {
     var command =
         new ArrayList<String>(
             List.of(
@@ -64,7 +70,7 @@ final class ReplicaProcess {
                 place.toString(),
                 replicaId,
                 group.id().toString(),
-                membership));
+                mode));
     for (var peer : group.peers()) {
       command.add(peer.id() + "=" + peer.port());
     }
@@ -157,7 +163,7 @@ final class ReplicaProcess {
             Path.of(arguments[0]),
             membership,
             false,
-            CONFIG,
+            arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
             new RocksMemory(8 << 20, 8 << 20),
             Features.OF_THIS_BUILD,
             InstantSource.system(),
