@@ -103,6 +103,9 @@ final class StripeRepair {
     private final Queue<DamagedShard> damagedShards = new ConcurrentLinkedQueue<>();
     private long readBytes;
 
+    /** True if any disk did not respond, also one that may have a shard during a move. */
+    private volatile boolean wasDiskUnavailable;
+
     Attempt(PlannedRepair plan, SegmentAllocator memory) {
       this.plan = plan;
       this.memory = memory;
@@ -144,8 +147,7 @@ final class StripeRepair {
      * would count as incomplete, and no disk of it could be drained.
      */
     private RepairOutcome beyondRepair(ShardSet intact, String problem) {
-      if (results.containsValue(Found.UNAVAILABLE)
-          || !referenceState.apply(stripe).isUnreferenced()) {
+      if (wasDiskUnavailable || !referenceState.apply(stripe).isUnreferenced()) {
         return attempted(intact, problem);
       }
       try {
@@ -202,6 +204,10 @@ final class StripeRepair {
         return all ? attempted(intact) : attempted(intact, "its assigned disk does not respond");
       }
       readEnough(bytes);
+      if (!bytes.isEnough() && !plan.loss().wrong().isEmpty()) {
+        // The remaining shards include wrong ones, from which nothing may be decoded.
+        return attempted(intact, tooFew(bytes));
+      }
       if (!bytes.isEnough()) {
         readAll(bytes);
       }
@@ -504,14 +510,17 @@ final class StripeRepair {
      * handoff.
      */
     private Found query(int shard, Query query) {
-      var places = plan.group().disksOf(shard);
-      var found = query(places.getFirst(), shard, query);
-      for (int other = 1; other < places.size() && found != Found.READ; other++) {
-        if (query(places.get(other), shard, query) == Found.READ) {
-          found = Found.READ;
+      var found = new ArrayList<Found>();
+      for (var place : plan.group().disksOf(shard)) {
+        found.add(query(place, shard, query));
+        if (found.getLast() == Found.READ) {
+          return Found.READ;
         }
       }
-      return found;
+      if (found.contains(Found.UNAVAILABLE)) {
+        wasDiskUnavailable = true;
+      }
+      return found.getFirst();
     }
 
     private Found query(DiskId id, int shard, Query query) {

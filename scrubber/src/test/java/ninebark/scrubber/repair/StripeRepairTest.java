@@ -268,6 +268,22 @@ class StripeRepairTest {
   }
 
   @Test
+  void a_wrong_shard_is_not_used_although_too_few_others_are_left() throws Exception {
+    var stripe = write();
+    lose(stripe, 0);
+    var wrong = stripe.key().shard(1);
+    cluster.assignedDisk(wrong).forge(wrong, 7);
+    cluster.assignedDisk(stripe.key().shard(2)).state = DiskState.OFFLINE;
+    var loss = new StripeLoss(stripe.key(), ShardSet.of(0), ShardSet.of(1), Instant.EPOCH);
+    var group = cluster.group(stripe.key().group());
+
+    var _ = repair().run(new PlannedRepair(1, loss, ShardSet.of(0), group, 1, 0, Set.of()));
+
+    var lost = stripe.key().shard(0);
+    assertThat(cluster.assignedDisk(lost).holds(lost)).isFalse();
+  }
+
+  @Test
   void a_shard_that_contradicts_all_others_is_repaired() throws Exception {
     for (int liar = 0; liar < SCHEME.n(); liar++) {
       var stripe = write();
