@@ -54,19 +54,18 @@ final class CatchUp {
     this.processorCount = processorCount;
   }
 
-  /** Returns the consumer for the next seconds: this one, or a slower form of it. */
+  /** Returns a consumer that always follows the newest decision. Decides again if it is time. */
   Consumer throttle(ChangeFeed feed, String name, Consumer consumer) {
-    return yields(feed, name) && processorCount < ENOUGH_PROCESSORS
-        ? new Yielding(consumer, processorCount)
-        : consumer;
+    var recipient = new Recipient(feed.bucket().id(), feed.partition(), name);
+    decide(recipient, feed);
+    return new Throttled(consumer, recipient);
   }
 
-  private synchronized boolean yields(ChangeFeed feed, String consumer) {
-    var recipient = new Recipient(feed.bucket().id(), feed.partition(), consumer);
+  private synchronized void decide(Recipient recipient, ChangeFeed feed) {
     long now = nanoClock.getAsLong();
     var sample = samples.get(recipient);
     if (sample == null || now - sample.nanos >= INTERVAL.toNanos()) {
-      long position = feed.positions().getOrDefault(consumer, feed.last());
+      long position = feed.positions().getOrDefault(recipient.consumer, feed.last());
       long requests = clientRequests.getAsLong();
       boolean yields =
           sample != null
@@ -76,18 +75,30 @@ final class CatchUp {
       samples.values().removeIf(old -> now - old.nanos > MEMORY.toNanos());
       samples.put(recipient, sample);
     }
-    return sample.yields;
   }
 
-  /** A consumer that gets fewer changes at the same time, and rests if that is only one. */
-  private record Yielding(Consumer consumer, int processorCount) implements Consumer {
+  private synchronized boolean yields(Recipient recipient) {
+    var sample = samples.get(recipient);
+    return sample != null && sample.yields && processorCount < ENOUGH_PROCESSORS;
+  }
+
+  /** A consumer that gets fewer changes at once while it yields, and rests if that is only one. */
+  private final class Throttled implements Consumer {
     /** Pause after copies, as a multiple of the time that they took. */
     private static final int REST_FACTOR = 8;
 
     private static final long MAX_REST_NANOS = 300_000_000;
 
+    private final Consumer consumer;
+    private final Recipient recipient;
+
+    Throttled(Consumer consumer, Recipient recipient) {
+      this.consumer = consumer;
+      this.recipient = recipient;
+    }
+
     private int share(int most) {
-      return Math.max(1, most * processorCount / ENOUGH_PROCESSORS);
+      return yields(recipient) ? Math.max(1, most * processorCount / ENOUGH_PROCESSORS) : most;
     }
 
     @Override

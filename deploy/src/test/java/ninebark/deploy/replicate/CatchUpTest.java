@@ -55,6 +55,7 @@ class CatchUpTest {
   private List<Integer> catchUp(int newChanges, int clientRequests, int processorCount) {
     var catchUp = new CatchUp(() -> requests, () -> nanos, processorCount);
     var decisions = new ArrayList<Integer>();
+    var earlier = new ArrayList<Consumer>();
     for (long last = 50_000, position = 0; position < last; last += newChanges) {
       var feed =
           new ChangeFeed(
@@ -66,7 +67,11 @@ class CatchUpTest {
               Optional.empty(),
               Map.of("site", position),
               Optional.empty());
-      decisions.add(catchUp.throttle(feed, "site", SITE).parallelCount());
+      var consumer = catchUp.throttle(feed, "site", SITE);
+      decisions.add(consumer.parallelCount());
+      // Changes that wait keep the consumer with which they were read.
+      earlier.add(consumer);
+      assertThat(earlier.getFirst().parallelCount()).isEqualTo(decisions.getLast());
       assertThat(decisions).as("decisions until the copies have caught up").hasSizeLessThan(1_000);
       position += (long) SPEED * decisions.getLast();
       nanos += CatchUp.INTERVAL.toNanos();

@@ -340,6 +340,8 @@ final class SendingWindow implements AutoCloseable {
    */
   synchronized void await(boolean isRest) throws IOException, InterruptedException {
     startThread(grouped);
+    // The consumer may take more changes at once than a moment ago.
+    startThread(single);
     long end = System.nanoTime() + MAX_WAIT_MILLIS * 1_000_000;
     while (!isStopped() && (isRest ? count > 0 : !hasRoom()) && System.nanoTime() < end) {
       wait(MAX_WAIT_MILLIS);
