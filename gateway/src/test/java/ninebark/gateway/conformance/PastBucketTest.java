@@ -251,6 +251,29 @@ class PastBucketTest {
   }
 
   @Test
+  void an_object_is_restored_as_private_by_a_user_who_may_not_set_acls()
+      throws InterruptedException {
+    createWithAcls("helped");
+    root.put("/helped/a", "old", "x-amz-acl: public-read");
+    var restore = restoreOf(now(), "");
+    root.put("/helped/a", "new");
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"AWS": "%s"},
+          "Action": ["s3:ListBucketVersions", "s3:PutObject", "s3:GetObjectVersion"],
+          "Resource": ["arn:aws:s3:::helped", "arn:aws:s3:::helped/*"]}]}
+        """;
+    assertThat(root.put("/helped?policy", policy.formatted(TestStore.OTHER.number())).status())
+        .isEqualTo(204);
+
+    var done = SignedHttp.other(store).post("/helped?restore-versions", restore).xml();
+
+    assertThat(done.required("Restored")).isEqualTo("1");
+    assertThat(SignedHttp.anonymous(store).get("/helped/a").outcome())
+        .isEqualTo("403 AccessDenied");
+  }
+
+  @Test
   void a_restore_needs_the_right_to_list_versions_and_the_rights_for_each_object()
       throws InterruptedException {
     createVersioned("shared");

@@ -239,12 +239,24 @@ record RestoreVersions(Backend backend) implements Operation {
       version.headers().stream()
           .filter(header -> header.name().equals(ObjectMetadata.REDIRECT))
           .forEach(header -> redirect.add(header.name(), header.value()));
-      var headers = redirect.build().and(ObjectEncryption.toRequest(version.headers()));
-      var acl = new AccessControlList(version.owner(), version.grants());
-      // A private object is better than none.
-      return acl.grants().isEmpty() || !new Acls(backend).isPermitted(acl, request.bucket())
-          ? headers
-          : headers.and(acl.headers());
+      return redirect.build().and(ObjectEncryption.toRequest(version.headers())).and(acl(version));
+    }
+
+    /**
+     * Returns the headers with a version's ACL. If it is forbidden now, the object becomes private.
+     */
+    private Headers acl(ObjectInfo version) throws IOException {
+      if (version.grants().isEmpty()) {
+        return Headers.EMPTY;
+      }
+      var headers = new AccessControlList(version.owner(), version.grants()).headers();
+      try {
+        var _ =
+            new Acls(backend).ofNewObject(request.forObject(version.key(), headers, Payload.NONE));
+        return headers;
+      } catch (S3Exception _) {
+        return Headers.EMPTY;
+      }
     }
 
     /** Copies versions, most of them in one write of the index. */

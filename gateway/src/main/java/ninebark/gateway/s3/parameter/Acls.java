@@ -99,16 +99,6 @@ public record Acls(Backend backend) {
     return acl;
   }
 
-  /** Returns true if the bucket's settings let a new object have this ACL. */
-  public boolean isPermitted(AccessControlList acl, Bucket bucket) throws IOException {
-    try {
-      check(acl, bucket);
-      return backend.documents().ownership(bucket).allowsAcls();
-    } catch (S3Exception _) {
-      return false;
-    }
-  }
-
   private void check(AccessControlList acl, Bucket bucket) throws IOException {
     validate(acl);
     if (acl.isPublic() && backend.documents().publicAccessBlock(bucket).blockPublicAcls()) {
