@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -63,6 +64,8 @@ class NotificationTest {
   private final List<JsonNode> received = new CopyOnWriteArrayList<>();
   private final List<Map<String, String>> headers = new CopyOnWriteArrayList<>();
   private final AtomicInteger requestsToFail = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> receiverMayRespond =
+      CompletableFuture.completedFuture(true);
   private HttpServer receiver;
   private TestStore store;
   private S3Client s3;
@@ -122,6 +125,7 @@ class NotificationTest {
 
   private void receive(HttpExchange exchange) throws IOException {
     var body = exchange.getRequestBody().readAllBytes();
+    var _ = receiverMayRespond.join();
     boolean fails = requestsToFail.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
     if (!fails) {
       var all = new HashMap<String, String>();
@@ -294,12 +298,15 @@ class NotificationTest {
                                 .queueArn("arn:minio:sqs::many:webhook")
                                 .events(Event.S3_OBJECT_CREATED)
                                 .build())));
-    // Until all changes wait.
-    requestsToFail.set(Integer.MAX_VALUE);
-    for (int i = 0; i < 40; i++) {
-      put("key-" + i, "");
+    // The receiver is slow until all changes wait. If it failed, changes could arrive twice.
+    receiverMayRespond = new CompletableFuture<>();
+    try {
+      for (int i = 0; i < 40; i++) {
+        put("key-" + i, "");
+      }
+    } finally {
+      receiverMayRespond.complete(true);
     }
-    requestsToFail.set(0);
     assertThat(awaitRecords(40))
         .extracting(NotificationTest::summary)
         .contains("ObjectCreated:Put key-0", "ObjectCreated:Put key-39")
