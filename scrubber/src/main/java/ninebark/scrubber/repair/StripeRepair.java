@@ -156,7 +156,7 @@ final class StripeRepair {
         }
         return new RepairOutcome.Unreferenced();
       } catch (IOException failure) {
-        return attempted(intact, "its unreferenced rest cannot be erased: " + failure.getMessage());
+        return attempted(intact, "its leftover shards cannot be erased: " + failure.getMessage());
       }
     }
 
