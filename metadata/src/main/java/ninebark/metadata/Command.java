@@ -64,8 +64,10 @@ public sealed interface Command<R extends Reply> {
    * source, which keeps them meanwhile.
    *
    * @param requester present if the bucket has a change feed, and the command changes an object
+   * @param source present if the command completes the upload, so that the object stays the same
    */
-  record Transferred(Optional<Requester> requester, Keyspace<?> command)
+  record Transferred(
+      Optional<Requester> requester, Optional<ObjectInfo> source, Keyspace<?> command)
       implements Command<Reply> {}
 
   /** Commands that change the metadata of an existing version. */

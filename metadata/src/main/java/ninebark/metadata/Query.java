@@ -475,13 +475,22 @@ public sealed interface Query<R> {
   record FindMiddle(boolean byLoad) implements Query<Optional<KeyPosition>> {}
 
   /**
-   * Executes a query of several partitions on one of them. The result is the response as {@code
-   * QueryResponseFormat} writes it.
+   * Executes a query of several partitions on one of them.
    *
    * @param query as {@code QueryFormat} writes it
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record OfPartition(byte[] query) implements Query<byte[]> {}
+  record OfPartition(byte[] query) implements Query<Share> {}
+
+  /**
+   * What one partition contributes to the result of a query.
+   *
+   * @param response as {@code QueryResponseFormat} writes it
+   * @param next the partition that had the following keys at the same moment. By following it, a
+   *     caller leaves out no key, also while partitions are split and merged
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Share(byte[] response, Optional<Partition> next) {}
 
   /** Returns the clock that dates everything stored. */
   record ReadClock() implements Query<ClusterClock> {}

@@ -6,6 +6,7 @@ import java.util.Optional;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.state.PartitionState;
 
 /** Finds uses of a store that do not work yet in an index with several partitions. */
 public final class SplitObstacles {
@@ -32,10 +33,8 @@ public final class SplitObstacles {
     for (var from = new BucketId(0); ; ) {
       var page = index.query(new Query.ListAllBuckets(from, PAGE));
       for (var bucket : page) {
-        if (bucket.hasOrigin() || bucket.isCopying()) {
-          return Optional.of(
-              "bucket %s is being migrated from another store, which needs an index with one partition for now"
-                  .formatted(bucket.name().value()));
+        if (bucket.hasOrigin()) {
+          return Optional.of(PartitionState.originObstacle(bucket));
         }
       }
       if (page.size() < PAGE) {

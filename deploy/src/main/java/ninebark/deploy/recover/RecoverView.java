@@ -56,6 +56,15 @@ public record RecoverView(boolean recovered, RecoveryResult result) {
         "open; if they were completed after the snapshot, complete them again",
         "upload",
         result.openUploads());
+    if (result.partitionCount() > 1) {
+      text.append(
+          """
+
+          The index had %d partitions, and the time above is that of their oldest snapshot. An object that was
+          renamed or moved to another partition since may have both names, or NONE.
+          """
+              .formatted(result.partitionCount()));
+    }
     return text.append(
             """
 

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import ninebark.deploy.backup.SettingsBackup;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.disk.DiskPages;
 import ninebark.deploy.lifecycle.DocumentRules;
+import ninebark.deploy.partitions.PartitionSplit;
 import ninebark.deploy.replicate.Replication;
 import ninebark.deploy.s3.S3Client;
 import ninebark.gateway.Gateway;
@@ -46,14 +48,21 @@ import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Change;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.lifecycle.TieringConfig;
 import ninebark.scrubber.Scrubber;
@@ -98,7 +107,7 @@ public final class SimulatedGateway {
   /** Length of a day in lifecycle rules. */
   public static final Duration DAY = Duration.ofHours(1);
 
-  private static final int PAGE_CHANGES = 1000;
+  private static final int PAGE_SIZE = 1000;
 
   /** Small stripes, so that objects have several. */
   private static final StripeConfig STRIPES =
@@ -423,16 +432,43 @@ public final class SimulatedGateway {
     return index.query(new Query.CountObjects(id));
   }
 
-  /** Returns all changes of a watched bucket. */
-  public List<Change> changes(String bucket) throws IOException {
+  /** Returns all changes of a watched bucket, by the feeds that have them. */
+  public Map<ChangeFeed, List<Change>> changes(String bucket) throws IOException {
     var id = index.query(new Query.FindBucket(new BucketName(bucket))).orElseThrow().id();
-    var all = new ArrayList<Change>();
-    var page = index.query(new Query.ListChanges(0, id, 0, PAGE_CHANGES));
-    while (!page.isEmpty()) {
-      all.addAll(page);
-      page = index.query(new Query.ListChanges(0, id, page.getLast().sequence(), PAGE_CHANGES));
+    var found = new LinkedHashMap<ChangeFeed, List<Change>>();
+    for (var feed : index.query(new Query.FindFeeds(id))) {
+      var all = new ArrayList<Change>();
+      var page = index.query(new Query.ListChanges(feed.partition(), id, 0, PAGE_SIZE));
+      while (!page.isEmpty()) {
+        all.addAll(page);
+        long last = page.getLast().sequence();
+        page = index.query(new Query.ListChanges(feed.partition(), id, last, PAGE_SIZE));
+      }
+      found.put(feed, all);
     }
-    return all;
+    return found;
+  }
+
+  /** Splits the index at the key of any object. Returns false if that is refused. */
+  public boolean split(RandomGenerator random) throws IOException {
+    var buckets = index.query(new Query.ListAllBuckets(new BucketId(0), PAGE_SIZE));
+    var bucket = buckets.get(random.nextInt(buckets.size())).id();
+    var keys = index.query(new Query.ListObjects(bucket, "", "", "", PAGE_SIZE)).entries();
+    var key =
+        !keys.isEmpty() && keys.get(random.nextInt(keys.size())) instanceof Listing.Entry.Key found
+            ? found.key()
+            : "key-" + random.nextInt(10);
+    var from = new KeyPosition(bucket, new ObjectKey(key));
+    var servers = List.of(new Partition.Replica("server", "host", 1, "az"));
+    return index.submit(new Command.SplitPartition(from, UUID.randomUUID(), servers))
+        instanceof Reply.SplitPartition.Split;
+  }
+
+  /** Merges any partition with the one before it. Returns false if there is none. */
+  public boolean merge(RandomGenerator random) throws IOException {
+    var all = index.partitions();
+    var chosen = all.get(random.nextInt(all.size())).query(new Query.ReadPartitionBounds());
+    return PartitionSplit.merge(chosen.number(), index);
   }
 
   /** Returns the stripes that neither an object nor the garbage queue names. */

@@ -19,12 +19,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.deploy.process.SimulatedGateway;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.metadata.Change;
+import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.KeyHistory;
 import ninebark.metadata.fixture.KeyHistory.Step;
@@ -110,6 +112,7 @@ final class Clients {
 
   private final List<OwnedObject> owned = new ArrayList<>();
   private final boolean clocksAreRight;
+  private final BooleanSupplier wasSplit;
   private final ExpiringObjects expiring;
   private final LimitedBucket limited;
   private final Map<Long, Writes> writes = new TreeMap<>();
@@ -124,13 +127,16 @@ final class Clients {
   /**
    * @param others gateways of the replica
    * @param clocksAreRight true if the times of versions can be compared
+   * @param wasSplit tells whether the index has had several partitions
    */
   Clients(
       Scheduler scheduler,
       List<InetSocketAddress> gateways,
       List<InetSocketAddress> others,
       boolean isCopiedBack,
-      boolean clocksAreRight) {
+      boolean clocksAreRight,
+      BooleanSupplier wasSplit) {
+    this.wasSplit = wasSplit;
     this.scheduler = scheduler;
     this.clocksAreRight = clocksAreRight;
     this.isCopiedBack = isCopiedBack;
@@ -152,6 +158,10 @@ final class Clients {
 
   boolean clocksAreRight() {
     return clocksAreRight;
+  }
+
+  boolean wasSplit() {
+    return wasSplit.getAsBoolean();
   }
 
   Scheduler scheduler() {
@@ -656,20 +666,31 @@ final class Clients {
     return value;
   }
 
+  void awaitRenames() throws IOException, InterruptedException {
+    for (var object : owned) {
+      object.awaitRenames();
+    }
+  }
+
   void awaitExpiry() throws IOException, InterruptedException {
     expiring.awaitEnd(new Session());
   }
 
   /** Checks that the feed has each acknowledged write once, and no write that no client sent. */
-  void checkChanges(List<Change> changes) {
+  void checkChanges(Map<ChangeFeed, List<Change>> feeds) {
     var counts = new HashMap<Long, Integer>();
-    long sequence = 0;
-    for (var change : changes) {
-      if (change.sequence() != ++sequence) {
-        throw new Violation("the change feed lacks number " + sequence);
-      }
-      change.etag().ifPresent(tag -> counts.merge(value(tag.value()), 1, Integer::sum));
-    }
+    feeds.forEach(
+        (feed, changes) -> {
+          long sequence = 0;
+          for (var change : changes) {
+            if (change.sequence() != ++sequence) {
+              throw new Violation("the change feed lacks number " + sequence);
+            }
+            if (feed.has(change.key())) {
+              change.etag().ifPresent(tag -> counts.merge(value(tag.value()), 1, Integer::sum));
+            }
+          }
+        });
     writes.forEach(
         (value, requests) -> {
           int count = counts.getOrDefault(value, 0);

@@ -47,7 +47,11 @@ final class Faults {
     /** An operator replaces an index replica by one on a new machine. */
     REPLACED_REPLICA,
     /** An operator restarts all processes one after the other, as in an upgrade. */
-    RESTARTS
+    RESTARTS,
+    /** A partition of the index is split, whatever else happens. */
+    SPLIT,
+    /** A partition of the index is merged with the one before it. */
+    MERGE
   }
 
   /** Larger errors of the clock let gateways refuse all signatures. */
@@ -112,7 +116,7 @@ final class Faults {
       case BLACKOUT ->
           site.hosts().forEach(each -> stop(site, each, true, upTo(Duration.ofSeconds(20))));
       case KILL -> stop(site, host, false, upTo(Duration.ofSeconds(20)));
-      case ELECTION -> site.log.elect();
+      case ELECTION -> any(random, site.index.logs()).elect();
       case PARTITION -> {
         world.network.interrupt(host, any(random, site.hosts()));
         world.scheduler.after(upTo(Duration.ofMinutes(1)), world.network::heal);
@@ -159,6 +163,8 @@ final class Faults {
       case DRAINED_NODE -> world.drain(site, node);
       case REPLACED_REPLICA -> world.replaceReplica(site);
       case RESTARTS -> world.restartAll(site);
+      case SPLIT -> world.split(site);
+      case MERGE -> world.merge(site);
     }
   }
 

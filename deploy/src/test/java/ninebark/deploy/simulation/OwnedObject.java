@@ -2,6 +2,7 @@ package ninebark.deploy.simulation;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -134,17 +135,32 @@ final class OwnedObject {
       }
     }
     for (var renaming : renamings) {
-      boolean isOld = exists(renaming.from);
-      if (isOld == exists(renaming.to)) {
-        // It may have been renamed between both requests.
-        if (exists(renaming.from) == exists(renaming.to)) {
-          throw new Violation(renaming + ": both names exist, or none");
-        }
+      // It may be renamed between two requests, so their order matters.
+      if (!exists(renaming.from) && !exists(renaming.to)) {
+        throw new Violation(renaming + ": no name exists");
+      }
+      // Between partitions, both names stay until another request finishes the rename.
+      if (!clients.wasSplit() && hasBothNames(renaming)) {
+        throw new Violation(renaming + ": both names exist");
       }
     }
     for (var locked : held) {
       read(locked.path, "versionId=" + locked.version, locked.value);
     }
+  }
+
+  /** Waits until each object has one name, and checks its content. */
+  void awaitRenames() throws IOException, InterruptedException {
+    for (var renaming : renamings) {
+      while (hasBothNames(renaming)) {
+        Thread.sleep(Duration.ofMinutes(1));
+      }
+      read(exists(renaming.to) ? renaming.to : renaming.from, "", renaming.value);
+    }
+  }
+
+  private boolean hasBothNames(Renaming renaming) throws IOException {
+    return exists(renaming.to) && exists(renaming.from);
   }
 
   private boolean exists(String name) throws IOException {

@@ -10,22 +10,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import ninebark.metadata.Query;
+import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.message.QueryBatchFormat;
 import ninebark.metadata.message.QueryFormat;
-import ninebark.metadata.message.QueryResponseFormat;
-import ninebark.metadata.message.QueryResponseFormat.Response;
+import ninebark.metadata.raft.MemoryQueries;
 import ninebark.metadata.rows.EntryFormat;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.IndexStateMachine;
-import ninebark.metadata.state.QueryEvaluator;
+import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.StateHash;
 
 /**
- * An ordered log with the promises of Raft, in the place of Ratis, and replicas that apply it with
- * the real state machine. Their rows are in memory instead of RocksDB.
+ * The log of one partition with the promises of Raft, in the place of Ratis, and replicas that
+ * apply it with the real state machine. Their rows are in memory instead of RocksDB.
  *
  * <p>Promises: a majority must be connected to commit; an entry with an outcome is never lost; a
  * leader answers a query only with all entries that were committed before it. Everything else may
@@ -53,9 +54,9 @@ final class ReplicatedLog {
   /** One replica; its snapshot survives the process. */
   final class Replica {
     final Network.Host host;
-    private MemoryRows rows = new MemoryRows();
+    private MemoryRows rows;
     private long applied;
-    private MemoryRows snapshot = new MemoryRows();
+    private MemoryRows snapshot;
     private long snapshotIndex;
     private boolean isApplying;
     private final List<Waiter> waiters = new ArrayList<>();
@@ -63,8 +64,10 @@ final class ReplicatedLog {
     /** Responses to queries since the last change of the rows. Background tasks repeat many. */
     private final Map<ByteBuffer, byte[]> responses = new HashMap<>();
 
-    Replica(Network.Host host) {
+    Replica(Network.Host host, MemoryRows first) {
       this.host = host;
+      snapshot = first;
+      rows = first.copy();
     }
 
     /** Starts again from the snapshot, and then applies the log. */
@@ -117,6 +120,9 @@ final class ReplicatedLog {
         if (evaluated instanceof IndexStateMachine.Outcome.Evaluated(var _, var changes)) {
           rows.write(changes);
           responses.clear();
+          if (changes.isChanged(Family.SYSTEM, RowKeys.SPLIT)) {
+            servers.split(rows, hosts());
+          }
         }
         var due = waiters.stream().filter(waiter -> waiter.index == applied).toList();
         waiters.removeAll(due);
@@ -138,6 +144,19 @@ final class ReplicatedLog {
         waiters.add(new Waiter(index, response, result));
         applyLater();
       }
+    }
+
+    /** Returns the rows; empty if they lack an entry that is committed. */
+    Optional<MemoryRows> rowsIfCurrent() {
+      return Optional.of(rows).filter(_ -> applied >= committed());
+    }
+
+    PartitionBounds bounds() {
+      return PartitionState.boundsOf(rows);
+    }
+
+    boolean isTrimmed() {
+      return PartitionState.isTrimmed(rows);
     }
 
     String stateHash() {
@@ -185,6 +204,7 @@ final class ReplicatedLog {
   private final Scheduler scheduler;
   private final Network network;
   private final Fault fault;
+  private final IndexServers servers;
   private final List<Replica> replicas = new ArrayList<>();
   private final List<Entry> entries = new ArrayList<>();
 
@@ -194,45 +214,72 @@ final class ReplicatedLog {
   private long firstIndex = 1;
 
   /** Replaces the entries before the first one, also after its replica has left. */
-  private MemoryRows newestSnapshot = new MemoryRows();
+  private MemoryRows newestSnapshot;
 
   private long newestSnapshotIndex;
 
   /** The replica that a majority has elected; it may not be able to reach them any more. */
   private Replica leader;
 
-  ReplicatedLog(Scheduler scheduler, Network network, List<Network.Host> hosts, Fault fault) {
-    this.scheduler = scheduler;
+  private boolean isRemoved;
+
+  /**
+   * @param rows those before the first entry
+   */
+  ReplicatedLog(
+      IndexServers servers,
+      Network network,
+      List<Network.Host> hosts,
+      MemoryRows rows,
+      Fault fault) {
+    this.servers = servers;
     this.network = network;
     this.fault = fault;
+    scheduler = network.scheduler();
     isEvaluatedByAll = scheduler.random().nextInt(8) == 0;
-    hosts.forEach(host -> replicas.add(new Replica(host)));
-    leader = replicas.getFirst();
+    newestSnapshot = rows;
+    hosts.forEach(host -> replicas.add(new Replica(host, rows)));
+    leader = replicas.get(scheduler.random().nextInt(replicas.size()));
     scheduler.after(ELECTION, this::watchLeader);
   }
 
-  /** Adds an empty replica, which gets its state from the others. */
-  Replica join(Network.Host host) {
-    var joined = new Replica(host);
+  /** Adds a replica, which gets its state from the others. */
+  void join(Network.Host host) {
+    var joined = new Replica(host, newestSnapshot);
+    joined.snapshotIndex = newestSnapshotIndex;
     replicas.add(joined);
-    joined.applyLater();
-    return joined;
+    joined.restart();
   }
 
-  /** Removes a replica if another one has taken its place; returns false until then. */
-  boolean leave(Replica left, Replica joined) {
-    if (left == leader) {
+  /** Returns true if a replica can be removed, because another one has taken its place. */
+  boolean isReplaced(Network.Host left, Network.Host joined) {
+    if (leader.host == left) {
       elect();
     }
-    boolean isReplaced = left != leader && hasMajority(leader) && joined.applied >= committed();
-    if (isReplaced) {
-      replicas.remove(left);
-    }
-    return isReplaced;
+    return leader.host != left
+        && hasMajority(leader)
+        && on(joined).orElseThrow().applied >= committed();
+  }
+
+  void leave(Network.Host host) {
+    replicas.removeIf(replica -> replica.host == host);
+  }
+
+  /** Removes all replicas, as after a merge. */
+  void remove() {
+    isRemoved = true;
   }
 
   List<Replica> replicas() {
     return replicas;
+  }
+
+  List<Network.Host> hosts() {
+    return replicas.stream().map(replica -> replica.host).toList();
+  }
+
+  Optional<Replica> on(Network.Host host) {
+    return replicas.stream().filter(replica -> replica.host == host).findFirst();
   }
 
   long committed() {
@@ -252,7 +299,8 @@ final class ReplicatedLog {
   }
 
   private boolean hasMajority(Replica candidate) {
-    return candidate.host.isUp()
+    return !isRemoved
+        && candidate.host.isUp()
         && replicas.stream()
                 .filter(
                     other ->
@@ -268,7 +316,9 @@ final class ReplicatedLog {
     if (!hasMajority(leader)) {
       elect();
     }
-    scheduler.after(ELECTION, this::watchLeader);
+    if (!isRemoved) {
+      scheduler.after(ELECTION, this::watchLeader);
+    }
   }
 
   /** Another replica takes over, if one can. */
@@ -332,10 +382,13 @@ final class ReplicatedLog {
             self.await(
                 needed,
                 response,
+                // Other partitions respond with settings, which change without their rows.
                 _ ->
-                    self.responses
-                        .computeIfAbsent(ByteBuffer.wrap(message), _ -> respond(self, message))
-                        .clone());
+                    this != servers.first()
+                        ? respond(self, message)
+                        : self.responses
+                            .computeIfAbsent(ByteBuffer.wrap(message), _ -> respond(self, message))
+                            .clone());
           }
         });
   }
@@ -346,13 +399,16 @@ final class ReplicatedLog {
   }
 
   private byte[] respond(Replica self, byte[] message) {
+    var queries =
+        new MemoryQueries(
+            self.rows, () -> servers.first().on(self.host).flatMap(Replica::rowsIfCurrent));
     try {
       if (!QueryBatchFormat.isBatch(message)) {
-        return respond(self, QueryFormat.decode(message));
+        return queries.respond(QueryFormat.decode(message));
       }
       var responses = new ArrayList<byte[]>();
       for (var query : QueryBatchFormat.decode(message)) {
-        responses.add(respond(self, QueryFormat.decode(query)));
+        responses.add(queries.respond(QueryFormat.decode(query)));
       }
       return QueryBatchFormat.encode(responses);
     } catch (IOException damaged) {
@@ -367,10 +423,5 @@ final class ReplicatedLog {
       response.completeExceptionally(new IOException("replica " + self.host + " does not lead"));
     }
     return !leads;
-  }
-
-  private static <R> byte[] respond(Replica self, Query<R> query) {
-    return QueryResponseFormat.encode(
-        query, new Response.Success<>(new QueryEvaluator(self.rows).evaluate(query)));
   }
 }

@@ -1,21 +1,17 @@
 package ninebark.deploy.simulation;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.process.SimulatedGateway;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
-import ninebark.metadata.raft.SimulatedIndexClient;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -28,7 +24,7 @@ import ninebark.storagenode.shard.SimulatedNodeDisk;
 final class Site {
   private static final int AZ_COUNT = 3;
   static final int MAX_NODES = 12;
-  private static final Duration LEADER_TIMEOUT = Duration.ofMillis(1500);
+  static final int REPLICA_COUNT = 3;
 
   /** Time until a process that has ended is started again. */
   static final Duration RESTART_DELAY = Duration.ofSeconds(5);
@@ -67,7 +63,7 @@ final class Site {
   }
 
   final StripeKind kind;
-  final ReplicatedLog log;
+  final IndexServers index;
   final List<NetworkDisks.Node> nodes = new CopyOnWriteArrayList<>();
   final List<GatewayHost> gateways = new ArrayList<>();
   private final String prefix;
@@ -96,10 +92,10 @@ final class Site {
     this.receiver = receiver;
     random = network.scheduler().random();
     var replicas = new ArrayList<Network.Host>();
-    for (int count = 0; count < 3; count++) {
+    for (int count = 0; count < REPLICA_COUNT; count++) {
       replicas.add(newReplica());
     }
-    log = new ReplicatedLog(network.scheduler(), network, replicas, fault);
+    index = new IndexServers(network, replicas, fault);
     var scheme = random.nextBoolean() ? Scheme.rs(2, 2) : Scheme.rs(1, 2);
     kind = StripeKind.of(scheme);
     cluster = new UUID(1, random.nextLong());
@@ -160,40 +156,15 @@ final class Site {
         .toList();
   }
 
-  /** Returns the index as a process of a host uses it. */
-  SimulatedIndexClient index(Network.Host host) {
-    return new SimulatedIndexClient(
-        new SimulatedIndexClient.Leader() {
-          @Override
-          public CompletableFuture<byte[]> propose(byte[] entry) {
-            var leader = log.leader();
-            return network.request(
-                host,
-                leader.host,
-                LEADER_TIMEOUT,
-                response -> log.propose(leader, entry, response));
-          }
-
-          @Override
-          public CompletableFuture<byte[]> query(byte[] query) {
-            var leader = log.leader();
-            return network.request(
-                host, leader.host, LEADER_TIMEOUT, response -> log.query(leader, query, response));
-          }
-        },
-        InstantSource.system(),
-        new SimpleMeterRegistry());
-  }
-
   /** Starts the index replicas and the storage nodes. */
   void startNodes() {
-    log.replicas().forEach(replica -> replica.host.boot());
+    index.hosts().forEach(index::start);
     nodes.forEach(this::startNode);
   }
 
   /** Creates the cluster and starts its gateways. Its index must be online. */
   void startGateways(Network.Host client) throws IOException {
-    var _ = index(client).submit(new Command.PublishClusterMap(firstMap));
+    var _ = index.client(client).submit(new Command.PublishClusterMap(firstMap));
     gateways.forEach(this::startGateway);
   }
 
@@ -225,7 +196,7 @@ final class Site {
                     new SimulatedGateway(
                         gateway.host.address,
                         receiver,
-                        index(gateway.host),
+                        index.client(gateway.host),
                         disks,
                         gateway.journal,
                         kind,
@@ -263,8 +234,7 @@ final class Site {
   }
 
   List<Network.Host> hosts() {
-    var all = new ArrayList<Network.Host>();
-    log.replicas().forEach(replica -> all.add(replica.host));
+    var all = new ArrayList<>(index.hosts());
     nodes.forEach(node -> all.add(node.host()));
     gateways.forEach(gateway -> all.add(gateway.host));
     return all;
@@ -297,16 +267,13 @@ final class Site {
     }
     nodes.stream().filter(node -> node.host() == host).forEach(this::startNode);
     gateways.stream().filter(gateway -> gateway.host == host).forEach(this::startGateway);
-    for (var replica : log.replicas()) {
-      if (replica.host == host) {
-        host.boot();
-        replica.restart();
-      }
+    if (index.hosts().contains(host)) {
+      index.start(host);
     }
   }
 
   @Override
   public String toString() {
-    return "%d nodes, %d gateways, %s".formatted(nodes.size(), gateways.size(), kind);
+    return "%d nodes, %d gateways, %s, %s".formatted(nodes.size(), gateways.size(), kind, index);
   }
 }

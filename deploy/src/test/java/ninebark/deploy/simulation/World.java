@@ -54,6 +54,7 @@ final class World {
   private static final Duration START = Duration.ofMinutes(5);
 
   private static final int MAX_ATTEMPTS = 100_000;
+  private static final int MAX_PARTITIONS = 8;
 
   final Scheduler scheduler;
   final Random random;
@@ -125,7 +126,8 @@ final class World {
                 first.endpoints(),
                 sites.getLast().endpoints(),
                 isCopiedBack,
-                !faults.kinds().contains(Faults.Kind.CLOCK)));
+                !faults.kinds().contains(Faults.Kind.CLOCK),
+                first.index::wasSplit));
     await(
         "the first clients are served",
         START,
@@ -134,7 +136,7 @@ final class World {
             site.startGateways(clientHost);
           }
           clients().createBuckets();
-          var index = first.index(clientHost);
+          var index = first.index.client(clientHost);
           var bucket = index.query(new Query.FindBucket(new BucketName(Clients.BUCKET)));
           var _ = index.submit(new Command.WatchChanges(bucket.orElseThrow().id()));
           var limited = index.query(new Query.FindBucket(new BucketName(LimitedBucket.NAME)));
@@ -252,6 +254,7 @@ final class World {
         "each change is in the feed",
         RECOVERY,
         () -> clients().checkChanges(first.anyGateway().gateway().changes(Clients.BUCKET)));
+    await("each rename has ended", RECOVERY, clients()::awaitRenames);
     await("each new version was announced", RECOVERY, this::awaitNotifications);
     if (isReplicated) {
       await("the replica has all versions", RECOVERY, this::awaitReplica);
@@ -264,7 +267,7 @@ final class World {
         await("the space of unreferenced stripes is free", RECLAMATION, () -> awaitSpace(site));
       }
     }
-    sites.forEach(this::checkReplicas);
+    sites.forEach(site -> site.index.logs().forEach(this::checkReplicas));
   }
 
   private void startBusyClients() {
@@ -398,8 +401,7 @@ final class World {
   }
 
   /** Compares the replicas at a moment when they have applied the same entries. */
-  private void checkReplicas(Site site) {
-    var log = site.log;
+  private void checkReplicas(ReplicatedLog log) {
     var applied = log.replicas().stream().map(ReplicatedLog.Replica::applied);
     for (int attempt = 0; applied.distinct().count() > 1; attempt++) {
       if (attempt > MAX_ATTEMPTS) {
@@ -584,14 +586,41 @@ final class World {
   void replaceReplica(Site site) {
     operate(
         () -> {
-          var left = site.log.replicas().get(random.nextInt(site.log.replicas().size()));
-          var host = site.newReplica();
-          host.boot();
-          var joined = site.log.join(host);
-          while (!site.log.leave(left, joined)) {
+          if (site.index.hosts().size() > Site.REPLICA_COUNT) {
+            // Another one is being replaced.
+            return;
+          }
+          var left = site.index.hosts().get(random.nextInt(site.index.hosts().size()));
+          var joined = site.newReplica();
+          site.index.join(joined);
+          while (!site.index.leave(left, joined)) {
             Thread.sleep(PATIENCE);
           }
-          site.stop(left.host, true);
+          site.stop(left, true);
+        });
+  }
+
+  /** Splits the index at any key. As in a real store, that does not wait until all is well. */
+  void split(Site site) {
+    if (site.index.logs().size() < MAX_PARTITIONS) {
+      changePartitions(site, gateway -> gateway.split(random));
+    }
+  }
+
+  /** Merges any partition of the index with the one before it. */
+  void merge(Site site) {
+    changePartitions(site, gateway -> gateway.merge(random));
+  }
+
+  private void changePartitions(Site site, Site.GatewayCall<Boolean> change) {
+    clientHost.run(
+        "operator",
+        () -> {
+          try {
+            var _ = site.onGateway(clientHost, change);
+          } catch (IOException refusedOrUnavailable) {
+            // Other requests must finish what was begun.
+          }
         });
   }
 

@@ -213,7 +213,7 @@ final class FreeSpaceGuard implements AutoCloseable {
       case Command.Requested(var _, var _, var inner) -> growsIndex(inner);
       // PartitionedIndex has checked the command before it encoded it.
       case Command.InPartition _ -> false;
-      case Command.Transferred(var _, var inner) -> growsIndex(inner);
+      case Command.Transferred(var _, var _, var inner) -> growsIndex(inner);
       case Command.CopySetting(var _, var inner) -> growsIndex(inner);
       case Command.CreateBucket _,
           Command.ChangeIdentities _,

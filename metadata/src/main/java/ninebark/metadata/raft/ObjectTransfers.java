@@ -107,7 +107,7 @@ record ObjectTransfers(Index index) {
 
   /** Submits a command for the target, whose stripes belong to the source. */
   private Reply submit(Command.Keyspace<?> command) throws IOException {
-    return index.submit(new Command.Transferred(Optional.empty(), command));
+    return index.submit(new Command.Transferred(Optional.empty(), Optional.empty(), command));
   }
 
   private static Reply refused(Reply reply) throws IOException {
@@ -161,7 +161,7 @@ record ObjectTransfers(Index index) {
             info.etag(),
             info.checksums(),
             rename.precondition());
-    return switch (index.submit(new Command.Transferred(requester, complete))) {
+    return switch (index.submit(new Command.Transferred(requester, Optional.of(info), complete))) {
       case Reply.CompleteUpload.Completed _ -> Optional.of(new Reply.RenameObject.Renamed());
       case Reply.CompleteUpload.Conflict(var condition) ->
           Optional.of(new Reply.RenameObject.PreconditionFailed(condition, false));

@@ -80,7 +80,7 @@ final class PartitionLoad {
     return switch (command) {
       case Command.Keyspace<?> each -> Optional.of(new KeyPosition(each.bucket(), each.key()));
       case Command.Requested(var _, var _, var inner) -> keyOf(inner);
-      case Command.Transferred(var _, var inner) -> keyOf(inner);
+      case Command.Transferred(var _, var _, var inner) -> keyOf(inner);
       case Command.InPartition(long _, var inner) -> keyOf(CommandFormat.decode(inner));
       case Command.Root<?> _ -> Optional.empty();
     };

@@ -117,9 +117,14 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       MeterRegistry registry)
       throws IOException {
     var first = RemoteIndex.connect(group, transport, config, clock, registry);
-    var index =
-        new PartitionedIndex(first, connector(group, first::peers, transport, config, clock));
+    var index = start(first, connector(group, first::peers, transport, config, clock));
     index.opened.add(first);
+    return index;
+  }
+
+  /** Returns an index that also forgets ended partitions without any request. */
+  static PartitionedIndex start(PartitionClient first, Connector connector) {
+    var index = new PartitionedIndex(first, connector);
     index.refreshLoop.start();
     return index;
   }
@@ -136,10 +141,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       IndexTransport transport,
       IndexLimits config,
       InstantSource clock) {
-    var index =
-        new PartitionedIndex(replica, connector(group, replica::peers, transport, config, clock));
-    index.refreshLoop.start();
-    return index;
+    return start(replica, connector(group, replica::peers, transport, config, clock));
   }
 
   /**
@@ -166,7 +168,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Command.Requested(var _, var _, var inner) -> partitionOf(inner);
       case Command.MoveStripe move -> byNumber.getOrDefault(move.partition(), first);
       case Command.SaveReceived save -> byNumber.getOrDefault(save.partition(), first);
-      case Command.Transferred(var _, var inner) -> partitionOf(inner);
+      case Command.Transferred(var _, var _, var inner) -> partitionOf(inner);
       case Command.SplitPartition split ->
           partitionOf(RowKeys.object(split.from().bucket(), split.from().key()));
       case Command.PlacePartition(var placed, var _) ->
@@ -376,6 +378,18 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     if (commands.size() == 1 && commands.getFirst() instanceof Command.EndPartition end) {
       return List.of(typed(repeated(() -> merge(end))));
     }
+    if (commands.size() == 1
+        && commands.getFirst() instanceof Command.SaveReceived save
+        && save.partition() == 0
+        && !others.isEmpty()) {
+      // If a watch ends by that, the settings change.
+      var before = current(save.bucket());
+      var replies = first.submitHere(commands);
+      if (!current(save.bucket()).equals(before)) {
+        updateCopies(save.bucket());
+      }
+      return replies;
+    }
     var replies = submitToOwners(commands);
     for (var command : commands) {
       var changed = changedBucket(command);
@@ -406,33 +420,25 @@ public final class PartitionedIndex implements Index, AutoCloseable {
    * new settings there.
    */
   private void updateCopies(BucketId id) throws IOException {
-    var updated = new HashSet<PartitionClient>();
-    while (true) {
-      // One that was split before it was updated has given the old settings to a new one.
-      var missing = partitionsOf(id);
-      missing.removeAll(updated);
-      if (missing.isEmpty()) {
-        return;
-      }
-      var copy = copyOf(id, current(id));
-      for (var partition : missing) {
-        // One that has ended is not found again.
-        var _ = partition.submitHere(List.of(copy));
-      }
-      updated.addAll(missing);
+    if (!isBehind(readNext(first), id)) {
+      sendToPartitions(copyOf(id, current(id)));
     }
   }
 
-  /** Sends the state of a bucket to all partitions that may have, or have had, its keys. */
+  /**
+   * Sends the state of a bucket to all partitions that may have, or have had, its keys. The next
+   * one is read afterwards: one that was split from it before lacks the new state.
+   */
   private void sendToPartitions(Command.CopyBucket copy) throws IOException {
     var _ =
         repeated(
             () -> {
-              var partitions = partitionsOf(copy.bucket());
-              for (var partition : partitions) {
+              for (var next = readNext(first); !isBehind(next, copy.bucket()); ) {
+                var partition = learn(next);
                 submitTo(partition, copy);
+                next = readNext(partition);
               }
-              return partitions;
+              return copy;
             });
   }
 
@@ -462,7 +468,6 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     }
     var pending = new Pending<R>(commands, List.of());
     for (int at = 0; at < commands.size(); at++) {
-      requirePossible(commands.get(at));
       FreeSpaceGuard.require(commands.get(at), first::fullReason);
       var partition = partitionOf(commands.get(at));
       // The log of another partition cannot show whether settings are current.
@@ -583,6 +588,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private static boolean needsOthers(List<? extends Reply> replies) {
     for (Reply reply : replies) {
       if (reply instanceof Reply.Moved
+          || reply instanceof Reply.OutdatedBucket
           || reply instanceof Reply.ShareExceeded
           || reply instanceof Reply.RenameElsewhere
           || reply instanceof Reply.TransferPending) {
@@ -690,9 +696,9 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           || command instanceof Command.Root<?>) {
         return command;
       }
+      long epoch = Math.max(epochOf(bucketOf(command)), expectedEpoch(command));
       return (Command<R>)
-          (Command<?>)
-              new Command.InPartition(epochOf(bucketOf(command)), CommandFormat.encode(command));
+          (Command<?>) new Command.InPartition(epoch, CommandFormat.encode(command));
     }
 
     List<R> finish() throws IOException {
@@ -718,30 +724,27 @@ public final class PartitionedIndex implements Index, AutoCloseable {
         split.from(), split.group(), split.replicas(), assigned.number());
   }
 
-  /** Refuses commands that would reach only a part of a bucket. */
-  private static void requirePossible(Command<?> command) throws IOException {
-    if (command instanceof Command.FinishMigration) {
-      throw notPossible(command);
-    }
-  }
-
-  private static IOException notPossible(Object request) {
-    return new IOException(
-        request.getClass().getSimpleName()
-            + ": not possible yet while the index has several partitions");
-  }
-
   private Reply rename(Command<?> command) throws IOException {
     return command instanceof Command.Requested(var requester, var _, var inner)
         ? transfers.rename((Command.RenameObject) inner, requester)
         : transfers.rename((Command.RenameObject) command, Optional.empty());
   }
 
+  /** Returns the epoch of the rules that a worker follows; it may have read them elsewhere. */
+  private static long expectedEpoch(Command<?> command) {
+    return switch (command) {
+      case Command.Expire expire -> expire.bucketEpoch();
+      case Command.Transition transition -> transition.bucketEpoch();
+      case Command.Requested(var _, var _, var inner) -> expectedEpoch(inner);
+      default -> 0;
+    };
+  }
+
   private static BucketId bucketOf(Command<?> command) {
     return switch (command) {
       case Command.Keyspace<?> each -> each.bucket();
       case Command.Requested(var _, var _, var inner) -> inner.bucket();
-      case Command.Transferred(var _, var inner) -> inner.bucket();
+      case Command.Transferred(var _, var _, var inner) -> inner.bucket();
       default -> throw new IllegalArgumentException("concerns no bucket: " + command);
     };
   }
@@ -843,6 +846,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   @Override
   public <R> R query(Query<R> query) throws IOException {
+    return FullPages.read(query, this::queryOwner);
+  }
+
+  private <R> R queryOwner(Query<R> query) throws IOException {
     return repeated(() -> queryOnce(query));
   }
 
@@ -912,8 +919,11 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   /** Returns what one partition contributes to the result of a query to all. */
   private static <R> R ask(PartitionClient partition, Query<R> query) throws IOException {
-    var response = read(partition, new Query.OfPartition(QueryFormat.encode(query)));
-    return switch (QueryResponseFormat.decode(query, response)) {
+    return resultOf(query, read(partition, new Query.OfPartition(QueryFormat.encode(query))));
+  }
+
+  private static <R> R resultOf(Query<R> query, Query.Share share) throws IOException {
+    return switch (QueryResponseFormat.decode(query, share.response())) {
       case Response.Success<R>(var result) -> result;
       case Response.Failure<R>(var reason) -> throw new IOException(reason);
       case Response.Moved<R>(var next) -> throw new MovedException(next);
@@ -923,10 +933,15 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /** Returns the results of all partitions, in the order of their keys. */
   private <R> List<R> askAll(Query<R> query) throws IOException {
     var results = new ArrayList<R>();
-    for (var partition : allPartitions()) {
-      results.add(ask(partition, query));
+    var ofPartition = new Query.OfPartition(QueryFormat.encode(query));
+    for (var partition = first; ; ) {
+      var share = read(partition, ofPartition);
+      results.add(resultOf(query, share));
+      if (share.next().isEmpty()) {
+        return results;
+      }
+      partition = learn(share.next());
     }
-    return results;
   }
 
   /** The result has the type that the query declares. */
@@ -949,7 +964,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.ListTieredBuckets list -> tieredBuckets(list);
           case Query.FindFeeds find -> feeds(find);
           case Query.ListChanges list -> ask(numbered(list.partition()), list);
-          default -> throw notPossible(query);
+          default ->
+              throw new IOException(
+                  query.getClass().getSimpleName()
+                      + ": not possible while the index has several partitions");
         };
   }
 

@@ -41,6 +41,7 @@ import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RowKeys;
+import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.IdentityRows;
 import ninebark.metadata.state.OwnRows;
@@ -236,7 +237,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     }
     try (var view = store.view()) {
       if (query instanceof Query.OfPartition(var inner)) {
-        return typed(query, respond(new OwnRows(view, range), QueryFormat.decode(inner)));
+        return typed(query, share(view, range, QueryFormat.decode(inner)));
       }
       return new OwnRows(view, range)
           .evaluate(query)
@@ -244,8 +245,11 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     }
   }
 
-  private static <R> byte[] respond(OwnRows own, Query<R> query) {
-    return QueryResponseFormat.encode(query, new Response.Success<>(own.evaluateShare(query)));
+  /** Returns what a partition contributes to the result of a query to all. */
+  static <R> Query.Share share(Rows rows, PartitionBounds range, Query<R> query) {
+    var result = new OwnRows(rows, range).evaluateShare(query);
+    return new Query.Share(
+        QueryResponseFormat.encode(query, new Response.Success<>(result)), range.next());
   }
 
   private <R> R evaluate(Query<R> query) throws IOException {

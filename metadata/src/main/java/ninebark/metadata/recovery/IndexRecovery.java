@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
@@ -191,12 +192,12 @@ public record IndexRecovery(
     } while (diskAccess.connectJoined(joined(inventory, stripes)));
     var skipped = new ArrayList<String>();
     var restored = restore(inventory, stripes, skipped);
-    var snapshot = restored.first;
     var replayed = replay(inventory, stripes, restored);
     var replay = replayed.replay;
     return new RecoveryResult(
-        snapshot.takenAt(),
-        snapshot.bytes(),
+        restored.oldest(),
+        restored.first.bytes(),
+        1 + restored.others.size(),
         skipped,
         inventory.shardCount(),
         inventory.unreadableHeaderCount(),
@@ -236,11 +237,18 @@ public record IndexRecovery(
    *
    * @param first that of the first partition
    * @param others when those of the others were taken, by the first keys of the partitions
+   * @param lastBucket later buckets are newer than the first partition's, so none has their keys
    */
-  private record Restored(Snapshot first, TreeMap<KeyPosition, Instant> others) {
+  private record Restored(Snapshot first, TreeMap<KeyPosition, Instant> others, long lastBucket) {
+    Instant oldest() {
+      return Stream.concat(Stream.of(first.takenAt()), others.values().stream())
+          .min(Comparator.naturalOrder())
+          .orElseThrow();
+    }
+
     /** Returns the time of the snapshot that has, or would have, this key. */
     Instant takenAt(CompleteContent content) {
-      if (others.isEmpty()) {
+      if (others.isEmpty() || content.bucket() > lastBucket) {
         return first.takenAt();
       }
       var position = new KeyPosition(new BucketId(content.bucket()), new ObjectKey(content.key()));
@@ -275,11 +283,10 @@ public record IndexRecovery(
       ShardInventory inventory, SnapshotReader reader, CompleteContent manifest)
       throws IOException {
     var rows = work.resolve("rows");
-    var snapshot = restore(reader, manifest, rows);
-    var others = mergePartitions(inventory, reader, rows);
+    var restored = mergePartitions(restore(reader, manifest, rows), inventory, reader, rows);
     RestoredIndex.create(
         buildFolder(), replicaMembership.replicaId(), replicaMembership.groupId(), rows, memory);
-    return new Restored(snapshot, others);
+    return restored;
   }
 
   private Snapshot restore(SnapshotReader reader, CompleteContent manifest, Path into)
@@ -299,8 +306,9 @@ public record IndexRecovery(
    * Adds the other partitions to the first one, because the new index has a single replica and one
    * partition. It can be split again.
    */
-  private TreeMap<KeyPosition, Instant> mergePartitions(
-      ShardInventory inventory, SnapshotReader reader, Path rows) throws IOException {
+  private Restored mergePartitions(
+      Snapshot first, ShardInventory inventory, SnapshotReader reader, Path rows)
+      throws IOException {
     var times = new TreeMap<KeyPosition, Instant>();
     try (var merged = RocksRowStore.open(rows, memory)) {
       while (PartitionState.boundsOf(merged.live()).next().isPresent()) {
@@ -314,11 +322,11 @@ public record IndexRecovery(
         Folders.delete(folder);
       }
       merged.flush();
+      if (!times.isEmpty()) {
+        progress.report("merged " + (times.size() + 1) + " partitions of the index into one");
+      }
+      return new Restored(first, times, PartitionState.lastBucket(merged.live()));
     }
-    if (!times.isEmpty()) {
-      progress.report("merged " + (times.size() + 1) + " partitions of the index into one");
-    }
-    return times;
   }
 
   private Snapshot restoreNewest(

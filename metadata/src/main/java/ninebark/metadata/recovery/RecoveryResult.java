@@ -6,8 +6,9 @@ import java.util.List;
 /**
  * Result of a recovery of the index, or of its dry run.
  *
- * @param snapshotTakenAt time of the restored snapshot
- * @param snapshotBytes its size
+ * @param snapshotTakenAt time of the restored snapshot; with several partitions, of the oldest one
+ * @param snapshotBytes size of that of the first partition
+ * @param partitionCount partitions of the lost index, whose snapshots are of different times
  * @param skippedSnapshots newer snapshots that could not be used, with the reasons
  * @param shardCount number of shards on the disks
  * @param unreadableHeaderCount shards whose headers could not be read
@@ -24,6 +25,7 @@ import java.util.List;
 public record RecoveryResult(
     Instant snapshotTakenAt,
     long snapshotBytes,
+    int partitionCount,
     List<String> skippedSnapshots,
     long shardCount,
     long unreadableHeaderCount,

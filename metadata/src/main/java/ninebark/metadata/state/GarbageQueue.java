@@ -140,7 +140,7 @@ final class GarbageQueue {
     batch.rows().put(Family.GARBAGE, key, row.encode(key));
   }
 
-  private static void deleteParts(Batch batch, long content) {
+  static void deleteParts(Batch batch, long content) {
     batch
         .rows()
         .all(Family.PARTS, RowKeys.partsAll(content))

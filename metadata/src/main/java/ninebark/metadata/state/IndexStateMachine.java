@@ -85,8 +85,7 @@ public final class IndexStateMachine {
           remembered.isPresent() && !keyspace.isCurrent(remembered.get(), each)
               ? new Reply.SettingsChanged()
               : keyspace.evaluate(each, requester);
-      case Command.Transferred(var requester, var each) ->
-          keyspace.evaluateTransferred(each, requester);
+      case Command.Transferred transferred -> keyspace.evaluateTransferred(transferred);
       case Command.InPartition(long epoch, var bytes) -> {
         var inner = CommandFormat.decode(bytes);
         yield keyspace.outdated(inner, epoch).orElseGet(() -> evaluate(inner, root, keyspace));

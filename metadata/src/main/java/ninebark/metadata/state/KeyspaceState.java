@@ -18,6 +18,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.Grant;
 import ninebark.metadata.Header;
 import ninebark.metadata.ImportedVersion;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Quota;
@@ -55,6 +56,9 @@ final class KeyspaceState {
   private final Batch batch;
   private final Draft rows;
 
+  /** The source, if the current command completes a rename from another partition. */
+  private Optional<ObjectInfo> renamed = Optional.empty();
+
   KeyspaceState(Batch batch) {
     this.batch = batch;
     this.rows = batch.rows();
@@ -79,12 +83,14 @@ final class KeyspaceState {
         .orElseGet(() -> noSuchBucket(command));
   }
 
-  Reply evaluateTransferred(Command.Keyspace<?> command, Optional<Requester> requester) {
+  Reply evaluateTransferred(Command.Transferred transferred) {
     batch.setTransfer(true);
+    renamed = transferred.source();
     try {
-      return evaluate(command, requester);
+      return evaluate(transferred.command(), transferred.requester());
     } finally {
       batch.setTransfer(false);
+      renamed = Optional.empty();
     }
   }
 
@@ -92,7 +98,7 @@ final class KeyspaceState {
   Optional<Reply> outdated(Command<?> command, long bucketEpoch) {
     return switch (command) {
       case Command.Requested(var _, var _, var inner) -> outdated(inner, bucketEpoch);
-      case Command.Transferred(var _, var inner) -> outdated(inner, bucketEpoch);
+      case Command.Transferred(var _, var _, var inner) -> outdated(inner, bucketEpoch);
       case Command.Keyspace<?> each -> PartitionState.outdated(batch, each, bucketEpoch);
       default ->
           throw new IllegalStateException("only commands of the keyspace are for partitions");
@@ -825,7 +831,8 @@ final class KeyspaceState {
                 upload.tags(),
                 upload.grants(),
                 lock(upload.lock(), complete.imported(), bucket));
-        var version = push(stack, row, complete.imported(), current);
+        var stored = renamed.map(source -> Transfers.like(source, batch, bucket, row)).orElse(row);
+        var version = push(stack, stored, complete.imported(), current);
         rows.delete(Family.UPLOADS, uploadKey);
         var modified = complete.imported().map(ImportedVersion::lastModified).orElseGet(batch::now);
         var reply = new Reply.CompleteUpload.Completed(complete.etag(), modified, length, version);

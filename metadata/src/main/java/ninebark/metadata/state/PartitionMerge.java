@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.rows.AnnotationRow;
@@ -61,8 +62,8 @@ public final class PartitionMerge {
    * Merges the next partition while nothing uses either of them. The one behind it becomes the
    * next, and can be merged too.
    *
-   * <p>Garbage of the next partition is not taken over. No partition knows its stripes then, so the
-   * consistency check erases them.
+   * <p>Both may be of different times, as snapshots are. Only buckets that the first one has are
+   * taken. Garbage is taken too, so that a recovery does not take its stripes for new writes.
    *
    * @param rows those that grow
    * @param writer changes these rows
@@ -155,23 +156,33 @@ public final class PartitionMerge {
     }
   }
 
-  private void takeGarbage() {
-    for (var row : next.all(Family.GARBAGE, START)) {
-      switch (GarbageRow.decode(row.key(), row.value())) {
-        case GarbageRow.Extents(var extents) -> {
-          GarbageQueue.reference(batch, extents);
-          GarbageQueue.discard(batch, new Content.Striped(extents));
+  private void takeGarbage() throws IOException {
+    int count = 0;
+    try (var walk = next.scan(Family.GARBAGE, START, END)) {
+      for (; walk.isValid(); walk.next()) {
+        takeGarbage(walk.row());
+        if (++count % PAGE == 0) {
+          write();
         }
-        case GarbageRow.Parts(long content) -> {
-          // What was garbage before the split is also in the queue here.
-          if (PartsHead.read(batch.rows(), content).isEmpty()) {
-            var _ = takeParts(content);
-            GarbageQueue.discardParts(batch, content);
-          }
+      }
+    }
+  }
+
+  private void takeGarbage(Row row) {
+    switch (GarbageRow.decode(row.key(), row.value())) {
+      case GarbageRow.Extents(var extents) -> {
+        GarbageQueue.reference(batch, extents);
+        GarbageQueue.discard(batch, new Content.Striped(extents));
+      }
+      case GarbageRow.Parts(long content) -> {
+        // What was garbage before the split is also in the queue here.
+        if (PartsHead.read(batch.rows(), content).isEmpty()) {
+          var _ = takeParts(content);
+          GarbageQueue.discardParts(batch, content);
         }
-        case GarbageRow.OtherParts _ -> {
-          // They were only removed there.
-        }
+      }
+      case GarbageRow.OtherParts _ -> {
+        // They were only removed there.
       }
     }
   }
@@ -201,17 +212,30 @@ public final class PartitionMerge {
       write();
     }
     GarbageQueue.finishHandOver(batch, _ -> true);
+    // Renames that were not finished keep their sources, which later writes must be able to
+    // replace.
+    for (var transfer : batch.rows().all(Family.SYSTEM, RowKeys.transfers(START))) {
+      batch.rows().delete(Family.SYSTEM, transfer.key());
+    }
     write();
     PartitionState.endCounters(batch.rows());
     write();
+    takeNewerVersioning();
     addObjects();
+    takeGarbage();
     addFeeds(boundsOfNext);
+    for (var row : next.all(Family.SYSTEM, RowKeys.tieredBuckets())) {
+      if (isTaken(RowKeys.tieredBucketOf(row.key()))) {
+        batch.rows().put(Family.SYSTEM, row.key(), row.value());
+      }
+    }
     batch.saveState();
     var last = batch.rows();
     var state = IndexState.of(last);
     var ofNext = IndexState.of(next);
     state
         .withLastContent(Math.max(state.lastContent(), ofNext.lastContent()))
+        .withLastPartition(Math.max(state.lastPartition(), ofNext.lastPartition()))
         .withGcWatermark(Math.max(state.gcWatermark(), ofNext.gcWatermark()))
         .save(last);
     var bounds = new PartitionBounds(PartitionState.boundsOf(rows).own(), boundsOfNext.next());
@@ -222,13 +246,35 @@ public final class PartitionMerge {
     writer.write(last);
   }
 
+  /** Otherwise the next write would replace a version that the newer rows have. */
+  private void takeNewerVersioning() {
+    var root = new RootState(batch);
+    for (var row : next.all(Family.BUCKETS, RowKeys.bucketIds())) {
+      var copy = RecordRow.BUCKET.decode(row.key(), row.value());
+      if (batch.bucket(copy.id()).filter(known -> known.epoch() < copy.epoch()).isPresent()) {
+        var _ = root.evaluate(new Command.SetVersioning(copy.id(), copy.versioning()));
+        copy.lock().ifPresent(lock -> root.evaluate(new Command.SetLockSettings(copy.id(), lock)));
+      }
+    }
+  }
+
+  /**
+   * Returns false for a bucket that a recovery lacks: the next one to be created could get its id,
+   * and by that its objects.
+   */
+  private boolean isTaken(BucketId bucket) {
+    return writer.isEmpty() || batch.bucket(bucket).isPresent();
+  }
+
   private void add(Family family, Consumer<Row> take) throws IOException {
     int count = 0;
     try (var walk = ownOfNext.scan(family, START, END)) {
       for (; walk.isValid(); walk.next()) {
         var row = walk.row();
-        take.accept(row);
-        batch.rows().put(family, row.key(), row.value());
+        if (isTaken(new BucketId(RowKeys.idOf(row.key())))) {
+          take.accept(row);
+          batch.rows().put(family, row.key(), row.value());
+        }
         if (++count % PAGE == 0) {
           write();
         }
@@ -241,7 +287,7 @@ public final class PartitionMerge {
     for (var row : next.all(Family.CHANGES, RowKeys.feeds())) {
       var bucket = RowKeys.consumersOf(row.key());
       // Others are copies from the time of a split.
-      if (boundsOfNext.has(bucket)) {
+      if (boundsOfNext.has(bucket) && isTaken(bucket)) {
         while (!ChangeRows.merge(batch.rows(), next, bucket, PAGE)) {
           write();
         }
@@ -250,13 +296,9 @@ public final class PartitionMerge {
     write();
   }
 
-  /**
-   * Returns the bucket of a row; empty if it was deleted, and its counters with it, or if the
-   * counters of the partition are added.
-   */
+  /** Returns the bucket of a row; empty if the counters of the partition are added instead. */
   private Optional<BucketId> counted(Row row) {
-    return Optional.of(new BucketId(RowKeys.idOf(row.key())))
-        .filter(bucket -> writer.isPresent() && batch.bucket(bucket).isPresent());
+    return writer.map(_ -> new BucketId(RowKeys.idOf(row.key())));
   }
 
   private void addCurrent(Row row) {

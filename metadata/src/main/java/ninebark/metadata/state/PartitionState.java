@@ -51,6 +51,11 @@ public final class PartitionState {
     return count;
   }
 
+  /** Returns the highest id that a bucket of the first partition ever had. */
+  public static long lastBucket(Rows rows) {
+    return IndexState.of(rows).lastBucket();
+  }
+
   /** Returns true unless the rows still contain keys of another partition. */
   public static boolean isTrimmed(Rows rows) {
     return PartitionTrim.isDone(rows);
@@ -99,10 +104,27 @@ public final class PartitionState {
     if (bounds.own().filter(own -> !own.replicaIds().equals(named)).isPresent()) {
       return new Reply.SplitPartition.Refused("a replica is being moved");
     }
+    var origin = bounds.own().isEmpty() ? firstWithOrigin(batch.rows()) : Optional.<Bucket>empty();
+    if (origin.isPresent()) {
+      return new Reply.SplitPartition.Refused(originObstacle(origin.get()));
+    }
     long number = bounds.own().isEmpty() ? batch.nextPartition() : split.number();
     var created = new Partition(number, split.group(), split.replicas(), split.from());
     batch.split(created);
     return new Reply.SplitPartition.Split(created);
+  }
+
+  /** Returns why no partition is split while this bucket has an origin. */
+  public static String originObstacle(Bucket bucket) {
+    return "bucket %s still reads from another store, which needs an index with one partition"
+        .formatted(bucket.name().value());
+  }
+
+  private static Optional<Bucket> firstWithOrigin(Rows rows) {
+    return rows.all(Family.BUCKETS, RowKeys.bucketIds()).stream()
+        .map(row -> RecordRow.BUCKET.decode(row.key(), row.value()))
+        .filter(Bucket::hasOrigin)
+        .findFirst();
   }
 
   static Reply place(Batch batch, Command.PlacePartition place) {

@@ -389,7 +389,9 @@ final class RootState {
     }
     // Without versioning, there are no other rows in VERSIONS.
     var prefix = RowKeys.bucketPrefix(finish.bucket());
-    var markers = rows.first(finish.limit(), Family.VERSIONS, prefix, RowKeys.after(prefix));
+    var markers =
+        new OwnRows(rows, batch.bounds())
+            .first(finish.limit(), Family.VERSIONS, prefix, RowKeys.after(prefix));
     for (var marker : markers) {
       var stack = new VersionStack(batch, found.get(), RowKeys.keyOf(marker.key()));
       stack.versions().newestInVersions().ifPresent(stack::remove);

@@ -6,6 +6,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Transfer;
@@ -13,6 +14,7 @@ import ninebark.metadata.Versioning;
 import ninebark.metadata.rows.AnnotationRow;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.ObjectRow;
+import ninebark.metadata.rows.PartRow;
 import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
@@ -101,6 +103,34 @@ final class Transfers {
     if (content instanceof Content.Striped(var extents)) {
       GarbageQueue.keepElsewhere(batch, extents);
     }
+  }
+
+  /** Returns the row of a completed upload as a rename within one partition would leave it. */
+  static ObjectRow like(ObjectInfo source, Batch batch, Bucket bucket, ObjectRow completed) {
+    var row = completed.withAccessHistory(source.accessHistory());
+    if (source.partCount() == 0 && row.place() instanceof ObjectRow.Place.Parts(long content, _)) {
+      row = row.withPlace(withoutParts(batch, content));
+    }
+    if (bucket.versioning() != Versioning.OFF) {
+      // It is a new version.
+      return row;
+    }
+    row = row.modifiedAt(source.lastModified().toEpochMilli());
+    return source.restore().map(row::withRestore).orElse(row);
+  }
+
+  /** Makes the only part of an upload the content of an object, with the part's references. */
+  private static ObjectRow.Place withoutParts(Batch batch, long upload) {
+    var part = RowKeys.part(upload, 1);
+    var content =
+        PartRow.decode(part, batch.rows().get(Family.PARTS, part).orElseThrow()).content();
+    GarbageQueue.deleteParts(batch, upload);
+    long number = batch.nextContent();
+    var at = RowKeys.content(number);
+    batch.rows().put(Family.CONTENTS, at, RecordRow.CONTENT.encode(at, content));
+    return content instanceof Content.Inline
+        ? new ObjectRow.Place.Inline(number)
+        : new ObjectRow.Place.Striped(number);
   }
 
   static Reply.Done end(Batch batch, Bucket bucket, Command.EndTransfer end) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +34,6 @@ import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.PartitionBounds;
-import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -48,16 +48,11 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
-import ninebark.metadata.message.QueryFormat;
-import ninebark.metadata.message.QueryResponseFormat;
-import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.ChangedObjectsTest;
 import ninebark.metadata.state.Draft;
-import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionMerge;
 import ninebark.metadata.state.PartitionState;
-import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
@@ -84,7 +79,11 @@ class PartitionedIndexTest {
     private final MemoryRows rows;
     private final MemoryIndex index;
     private boolean isGone;
+    private Instant now = Instant.ofEpochMilli(1_000_000);
     private int requestCount;
+
+    /** Other work, which runs once before the next request of some kind. */
+    private final Map<Class<?>, RegisterLoad.Work> meanwhile = new HashMap<>();
 
     /**
      * @param callsLeft number of commands that the gateway sends before it ends
@@ -98,13 +97,13 @@ class PartitionedIndexTest {
       this.callsLeft = callsLeft;
       this.settings = settings;
       this.rows = rows;
-      this.index = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), rows);
+      this.index = new MemoryIndex(() -> now, rows);
     }
 
     @Override
     public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
         throws IOException {
-      requestCount++;
+      receive(commands.getFirst());
       if (callsLeft.getAndDecrement() <= 0) {
         throw new IOException("the gateway has ended");
       }
@@ -124,50 +123,26 @@ class PartitionedIndexTest {
       return replies;
     }
 
+    private void receive(Object request) throws IOException {
+      requestCount++;
+      try {
+        Optional.ofNullable(meanwhile.remove(request.getClass())).orElse(() -> {}).run();
+      } catch (InterruptedException impossible) {
+        throw new AssertionError(impossible);
+      }
+    }
+
     private boolean isFirst() {
       return PartitionState.boundsOf(rows).own().isEmpty();
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The result has the type that the query declares.
     public <R> R query(Query<R> query) throws IOException {
-      requestCount++;
+      receive(query);
       if (isGone) {
         throw new IOException("the replicas of this partition are gone");
       }
-      var bounds = PartitionState.boundsOf(rows);
-      if (bounds.hasEnded() && !OwnRows.isForEnded(query)) {
-        throw new MovedException(Optional.empty());
-      }
-      if (query instanceof Query.MeasurePartition) {
-        return (R)
-            new PartitionUse(
-                PartitionUse.Members.alone(""),
-                0,
-                0,
-                0,
-                Optional.empty(),
-                PartitionState.isTrimmed(rows),
-                PartitionState.mergeObstacle(rows));
-      }
-      if (query instanceof Query.ReadAccessState access && !isFirst()) {
-        var known = settings.ofServer().orElseThrow(() -> new MovedException(Optional.empty()));
-        return (R)
-            access.withObject(
-                new QueryEvaluator(known).evaluate(access.withoutObject()), this::query);
-      }
-      if (query instanceof Query.OfPartition(var inner)) {
-        return (R) respond(new OwnRows(rows, bounds), QueryFormat.decode(inner));
-      }
-      return bounds.equals(PartitionBounds.ALL)
-          ? index.query(query)
-          : new OwnRows(rows, bounds)
-              .evaluate(query)
-              .orElseThrow(() -> new MovedException(bounds.next()));
-    }
-
-    private static <R> byte[] respond(OwnRows own, Query<R> query) {
-      return QueryResponseFormat.encode(query, new Response.Success<>(own.evaluateShare(query)));
+      return new MemoryQueries(rows, settings::ofServer).evaluate(query);
     }
 
     @Override
@@ -254,6 +229,32 @@ class PartitionedIndexTest {
     private PartitionedIndex gateway() {
       return new PartitionedIndex(
           partitions.get(new UUID(0, 0)), next -> partitions.get(next.group()));
+    }
+
+    private MemoryPartition first() {
+      return partitions.get(new UUID(0, 0));
+    }
+
+    /**
+     * Splits the index by another gateway, trims it, and returns the group of the new partition.
+     */
+    private UUID splitAt(Bucket bucket, int key) throws IOException {
+      var group = new UUID(1, ++serial);
+      var from = new KeyPosition(bucket.id(), key(key));
+      assertThat(gateway().submit(new Command.SplitPartition(from, group, List.of())))
+          .isInstanceOf(Reply.SplitPartition.Split.class);
+      for (var partition : partitions.values()) {
+        while (!trim(partition, 50)) {}
+      }
+      return group;
+    }
+
+    /** Returns a command that stores an object with one stripe. */
+    private Command.PutObject striped(BucketId bucket, int key, String storageClass) {
+      var object =
+          new NewObject(
+              new ETag("e" + serial), 100, storageClass, OWNER, List.of(), List.of(), stripes(1));
+      return new Command.PutObject(bucket, key(key), object, Precondition.NONE);
     }
 
     private ObjectKey key() {
@@ -748,7 +749,7 @@ class PartitionedIndexTest {
         if (!page.truncated()) {
           return found;
         }
-        assertThat(page.entries()).isNotEmpty();
+        assertThat(page.entries()).as("a full page").hasSize(limit);
         after = page.resumeAfter().orElseThrow();
       }
     }
@@ -763,6 +764,7 @@ class PartitionedIndexTest {
         if (page.resumeAfter().isEmpty()) {
           return found;
         }
+        assertThat(page.entries()).as("a full page").hasSize(limit);
         after = page.resumeAfter();
       }
     }
@@ -787,6 +789,7 @@ class PartitionedIndexTest {
         if (!page.truncated()) {
           return found;
         }
+        assertThat(page.uploads()).as("a full page").hasSize(limit);
         key = page.nextKey();
         id = page.nextUpload();
       }
@@ -803,6 +806,7 @@ class PartitionedIndexTest {
       assertThat(found.map(object -> object.info().etag()))
           .isEqualTo(expected.map(object -> object.info().etag()));
       if (found.isPresent()) {
+        assertThat(found.get().info().partCount()).isEqualTo(expected.get().info().partCount());
         var extents = extents(split, found.get().content());
         assertThat(extents).isEqualTo(extents(model, expected.get().content()));
         assertThat(extents).noneMatch(extent -> erased.contains(extent.stripe()));
@@ -1004,7 +1008,11 @@ class PartitionedIndexTest {
 
     /** Returns a copy of all partitions as one. */
     private MemoryRows merged() throws IOException {
-      var merged = partitions.get(new UUID(0, 0)).rows.copy();
+      return merged(first().rows.copy());
+    }
+
+    /** Adds the other partitions to rows of the first one, which may be older. */
+    private MemoryRows merged(MemoryRows merged) throws IOException {
       for (var next = PartitionState.boundsOf(merged).next();
           next.isPresent();
           next = PartitionState.boundsOf(merged).next()) {
@@ -1128,6 +1136,201 @@ class PartitionedIndexTest {
       }
     }
     assertThat(outcomes).as("another gateway completes or cancels").containsExactly(false, true);
+  }
+
+  @Test
+  void a_stripe_stays_known_while_its_partition_is_split_or_merged() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var put = run.striped(bucket.id(), KEYS - 1, "STANDARD");
+    run.both(put);
+    var stripe = Run.extents(run.split, put.object().content()).getFirst().stripe();
+    var find = new Query.FindKnownStripes(List.of(stripe));
+    var second = run.partitions.get(run.splitAt(bucket, 4));
+    var third = new ArrayList<UUID>();
+
+    second.meanwhile.put(Query.OfPartition.class, () -> third.add(run.splitAt(bucket, 8)));
+    assertThat(run.split.query(find)).containsExactly(stripe);
+
+    run.partitions
+        .get(third.getFirst())
+        .meanwhile
+        .put(
+            Query.OfPartition.class,
+            () -> run.gateway().submit(new Command.EndPartition(third.getFirst())));
+    assertThat(run.split.query(find)).containsExactly(stripe);
+  }
+
+  @Test
+  void an_object_keeps_its_time_and_its_restore_when_it_is_renamed_to_another_partition()
+      throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    run.both(run.striped(bucket.id(), 0, "GLACIER"));
+    run.both(
+        new Command.RestoreObject(
+            bucket.id(),
+            Run.key(0),
+            VersionSelector.CURRENT,
+            "GLACIER",
+            Duration.ZERO,
+            2,
+            Duration.ofDays(1)));
+    run.partitions.get(run.splitAt(bucket, 4)).now = Instant.ofEpochMilli(1_060_000);
+
+    run.both(
+        new Command.RenameObject(
+            bucket.id(), Run.key(8), Run.key(0), Precondition.NONE, Precondition.NONE));
+
+    var head = new Query.HeadObject(bucket.id(), Run.key(8));
+    assertThat(run.split.query(head).hit()).isEqualTo(run.model.query(head).hit());
+    assertThat(run.split.query(head).hit().orElseThrow().restore()).isPresent();
+  }
+
+  @Test
+  void a_bucket_is_not_deleted_if_a_new_partition_gets_an_object_meanwhile() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var second = run.partitions.get(run.splitAt(bucket, 4));
+    var other = run.gateway();
+    var _ = other.submit(new Command.DeleteObject(bucket.id(), Run.key(9), Precondition.NONE));
+    second.meanwhile.put(Command.CopyBucket.class, () -> run.splitAt(bucket, 8));
+    var put = run.striped(bucket.id(), 9, "STANDARD");
+    run.first().meanwhile.put(Command.DeleteClosedBucket.class, () -> other.submit(put));
+
+    assertThat(run.split.submit(new Command.DeleteBucket(bucket.id())))
+        .isInstanceOf(Reply.DeleteBucket.NotEmpty.class);
+  }
+
+  @Test
+  void the_first_request_of_a_gateway_cancels_a_deletion_that_was_not_finished() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    run.split.submit(new Command.PutDocument(bucket.id(), DocumentName.CLOSING, ""));
+
+    Reply reply = run.gateway().submitAll(List.of(run.striped(bucket.id(), 0, "STANDARD"))).get(0);
+
+    assertThat(reply).isInstanceOf(Reply.PutObject.Stored.class);
+  }
+
+  @Test
+  void a_bucket_can_be_copied_from_another_store_into_a_split_index() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    run.split.submit(new Command.PutDocument(bucket.id(), DocumentName.COPYING, ""));
+    var second = run.partitions.get(run.splitAt(bucket, 4));
+    var _ = run.split.partitions();
+
+    assertThat(run.split.submit(new Command.FinishMigration(bucket.id(), 9)))
+        .isEqualTo(new Reply.FinishMigration.Finished(false));
+
+    assertThat(second.index.query(new Query.ListAllBuckets(bucket.id(), 1)))
+        .noneMatch(Bucket::isCopying);
+  }
+
+  @Test
+  void an_index_is_not_split_while_a_bucket_reads_from_its_origin() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst().id();
+    run.split.submit(new Command.PutDocument(bucket, DocumentName.ORIGIN, ""));
+    var from = new KeyPosition(bucket, Run.key(4));
+
+    assertThat(run.split.submit(new Command.SplitPartition(from, new UUID(1, 1), List.of())))
+        .isInstanceOf(Reply.SplitPartition.Refused.class);
+  }
+
+  @Test
+  void a_partition_can_be_merged_when_nobody_watches_its_bucket_any_more() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    run.split.submit(new Command.WatchChanges(bucket.id()));
+    var end = new Command.EndPartition(run.splitAt(bucket, 4));
+    assertThat(run.split.submit(end)).isInstanceOf(Reply.EndPartition.Refused.class);
+
+    run.partitions.values().forEach(each -> each.now = each.now.plus(Duration.ofDays(2)));
+    for (var feed : run.split.query(new Query.FindFeeds(bucket.id()))) {
+      run.split.submit(new Command.SaveReceived(feed.partition(), bucket.id(), Map.of()));
+    }
+
+    assertThat(run.split.submit(end)).isInstanceOf(Reply.EndPartition.Ended.class);
+  }
+
+  @Test
+  void a_lifecycle_action_brings_its_settings_to_the_partition() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    run.both(run.striped(bucket.id(), 9, "STANDARD"));
+    // The gateway that changes a setting ends before it has reached the other partitions.
+    var change = new Command.SetVersioning(bucket.id(), Versioning.ENABLED);
+    long epoch = ((Reply.ChangeBucket.Changed) run.first().submit(change)).bucket().epoch();
+
+    var target = new Command.LifecycleTarget.ExpiredDeleteMarker(VersionId.NULL);
+    assertThat(run.split.submit(new Command.Expire(bucket.id(), Run.key(9), epoch, target)))
+        .isNotInstanceOf(Reply.Expire.EpochChanged.class);
+  }
+
+  @Test
+  void a_recovery_gives_no_objects_to_a_bucket_that_is_created_later() throws Exception {
+    var run = new Run(1);
+    var _ = run.splitAt(run.buckets.getFirst(), 4);
+    var snapshot = run.first().rows.copy();
+    run.split.submit(run.striped(RaftIndexTest.bucket(run.split, "secret").id(), 0, "STANDARD"));
+
+    var merged = run.merged(snapshot);
+
+    var recovered = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), merged);
+    assertThat(Run.objects(recovered, RaftIndexTest.bucket(recovered, "other"), "", "", 9))
+        .isEmpty();
+    assertThat(Run.left(merged)).isEmpty();
+  }
+
+  @Test
+  void a_recovery_keeps_versioning_that_is_newer_than_the_snapshot_of_the_settings()
+      throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    var snapshot = run.first().rows.copy();
+    run.split.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    run.split.submit(run.striped(bucket.id(), 9, "STANDARD"));
+
+    var recovered = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), run.merged(snapshot));
+
+    recovered.submit(run.striped(bucket.id(), 9, "STANDARD"));
+    assertThat(Run.versions(recovered, bucket, 9)).hasSize(2);
+  }
+
+  @Test
+  void a_recovery_knows_the_stripes_of_replaced_objects_so_that_they_are_not_written_again()
+      throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    var replaced = run.striped(bucket.id(), 9, "STANDARD");
+    run.split.submit(replaced);
+    run.split.submit(run.striped(bucket.id(), 9, "STANDARD"));
+
+    var recovered = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), run.merged());
+
+    var stripe = Run.extents(recovered, replaced.object().content()).getFirst().stripe();
+    assertThat(recovered.query(new Query.FindKnownStripes(List.of(stripe)))).hasSize(1);
+  }
+
+  @Test
+  void a_split_after_a_recovery_uses_no_number_again() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    var snapshot = run.first().rows.copy();
+    var _ = run.splitAt(bucket, 8);
+    var recovered = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), run.merged(snapshot));
+
+    var from = new KeyPosition(bucket.id(), Run.key(4));
+    var reply = recovered.submit(new Command.SplitPartition(from, new UUID(2, 1), List.of()));
+
+    assertThat(((Reply.SplitPartition.Split) reply).next().number()).isEqualTo(3);
   }
 
   @Test

@@ -1,12 +1,13 @@
 package ninebark.metadata.raft;
 
-import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -15,10 +16,10 @@ import ninebark.metadata.raft.ReplicaService.Kind;
 import org.apache.ratis.client.RaftClient;
 
 /**
- * The index as a process without a replica uses it, with the real batches and retries, over a
+ * One partition as a process without a replica uses it, with the real batches and retries, over a
  * simulated connection. Threads: as {@link RemoteIndex}.
  */
-public final class SimulatedIndexClient implements Index {
+public final class SimulatedIndexClient implements PartitionClient {
   /** Sends messages to the replica that leads. */
   public interface Leader {
     /** Returns the outcome of an entry; fails if it is unknown. */
@@ -41,13 +42,26 @@ public final class SimulatedIndexClient implements Index {
   private final CommandBatcher batcher;
   private final QueryBatcher queries;
 
-  public SimulatedIndexClient(Leader leader, InstantSource clock, MeterRegistry meters) {
-    var metrics = new IndexMetrics(meters);
+  /**
+   * Returns all partitions.
+   *
+   * @param others returns the leader of a further partition by its group
+   */
+  public static Index partitioned(Leader first, Function<UUID, Leader> others) {
+    return PartitionedIndex.start(
+        new SimulatedIndexClient(first),
+        next -> new SimulatedIndexClient(others.apply(next.group())));
+  }
+
+  public SimulatedIndexClient(Leader leader) {
+    var metrics = new IndexMetrics(new SimpleMeterRegistry());
     var group = new IndexGroup(new UUID(1, 2), List.of(new IndexPeer("leader", "leader", 1, "az")));
     var client =
         new LeaderClient(
             group, new IndexTransport.PlaintextOnLoopback(), UNUSED, new Connection(leader));
-    batcher = new CommandBatcher(limits, clock, UUID.randomUUID(), client::propose, metrics);
+    batcher =
+        new CommandBatcher(
+            limits, InstantSource.system(), UUID.randomUUID(), client::propose, metrics);
     queries = new QueryBatcher(client, metrics);
   }
 
@@ -62,12 +76,7 @@ public final class SimulatedIndexClient implements Index {
   }
 
   @Override
-  public <R extends Reply> R submit(Command<R> command) throws IOException {
-    return submitAll(List.of(command)).getFirst();
-  }
-
-  @Override
-  public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands)
+  public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
       throws IOException {
     return batcher.submitAll(commands);
   }
@@ -75,5 +84,10 @@ public final class SimulatedIndexClient implements Index {
   @Override
   public <R> R query(Query<R> query) throws IOException {
     return LeaderRetry.until(System.nanoTime() + limits.submitTimeout().toNanos(), query, queries);
+  }
+
+  @Override
+  public void close() throws IOException {
+    batcher.close();
   }
 }

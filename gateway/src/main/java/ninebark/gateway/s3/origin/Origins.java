@@ -91,7 +91,9 @@ public final class Origins {
       case Reply.ChangeBucket.Changed _ -> {}
       case Reply.ChangeBucket.InvalidBucketState() ->
           throw S3Error.INVALID_BUCKET_STATE.because(
-              "it has objects or versioning, expected an empty bucket that never had versioning");
+              index.partitions().size() > 1
+                  ? "the index has several partitions, so no bucket can read from another store; copy it instead"
+                  : "it has objects or versioning, expected an empty bucket that never had versioning");
       case Reply.ChangeBucket.TooManyDocuments _ ->
           throw S3Error.TOO_MANY_CONFIGURATIONS.exception();
       case Reply.ChangeBucket.NoSuchBucket() -> throw S3Error.NO_SUCH_BUCKET.exception();
