@@ -52,6 +52,12 @@ enum PlantedFault {
       "uploads, bytes + partBytes);",
       "uploads, bytes);"),
 
+  /** A partition erases stripes that objects of another one share. */
+  SHARED_STRIPES(
+      "metadata/src/main/java/ninebark/metadata/state/GarbageQueue.java",
+      "NumbersRow.encode(key, count | ELSEWHERE)",
+      "NumbersRow.encode(key, count)"),
+
   /** An object of the past is read as it is now. */
   PRESENT_AS_PAST(
       "gateway/src/main/java/ninebark/gateway/s3/past/PastIndex.java",

@@ -24,6 +24,7 @@ final class Simulation {
   private static final Duration REPORT_INTERVAL = Duration.ofMinutes(5);
   private static final int CLIENT_COUNT = 5;
   private static final Duration CLIENT_PAUSE = Duration.ofSeconds(2);
+  private static final Speeds SPEEDS = new Speeds();
   private static final int MAX_POLLS = 10_000;
 
   /** If a real thread took part, a few of so many histories would differ. */
@@ -148,7 +149,7 @@ final class Simulation {
     var world = new World(seed, fault, without);
     var violation = Optional.<Throwable>empty();
     try {
-      world.run(CLIENT_COUNT, CLIENT_PAUSE, busyTime);
+      SPEEDS.measure(world, () -> world.run(CLIENT_COUNT, CLIENT_PAUSE, busyTime));
       world.finish(busyTime.equals(BUSY_TIME) && seed % AGED_PART == 0);
     } catch (RuntimeException found) {
       violation = Optional.of(found);
@@ -249,6 +250,7 @@ final class Simulation {
       }
     }
     report(count, simulated, requests, broken);
+    System.out.print(SPEEDS);
     return broken == 0;
   }
 
