@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import ninebark.gateway.s3.destination.DestinationConfig;
 import ninebark.gateway.s3.destination.Destinations;
 import ninebark.gateway.s3.feed.ChangeFeeds;
@@ -159,13 +158,20 @@ public record EventPages(
 
   /** Returns the names of the buckets that notify a destination. */
   private Set<String> users(String name) throws IOException {
-    return ChangeFeeds.all(index).stream()
-        .filter(
-            feed ->
-                feed.positions().keySet().stream()
-                    .anyMatch(arn -> Destinations.nameIn(arn).equals(Optional.of(name))))
-        .map(feed -> feed.bucket().name().value())
-        .collect(Collectors.toCollection(TreeSet::new));
+    var names = new TreeSet<String>();
+    for (var feed : ChangeFeeds.all(index)) {
+      var bucket = feed.bucket();
+      // The rules of a deleted bucket cannot be changed.
+      if (feed.positions().keySet().stream()
+              .anyMatch(arn -> Destinations.nameIn(arn).equals(Optional.of(name)))
+          && index
+              .findBucket(bucket.name().value())
+              .filter(now -> now.id().equals(bucket.id()))
+              .isPresent()) {
+        names.add(bucket.name().value());
+      }
+    }
+    return names;
   }
 
   private Response test(Request request) throws IOException, InterruptedException {

@@ -19,6 +19,7 @@ import ninebark.deploy.text.Amounts;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlReader;
+import ninebark.gateway.protocol.document.S3Event;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,15 +55,8 @@ public final class WatchCommand implements Callable<Integer> {
       "changes are missing here, because they are no longer kept: list the bucket to find them";
 
   private static final String EVENTS =
-      Stream.of(
-              "ObjectCreated:*",
-              "ObjectRemoved:*",
-              "LifecycleExpiration:*",
-              "LifecycleTransition",
-              "ObjectTagging:*",
-              "ObjectAcl:*",
-              "ObjectRestore:Post")
-          .map(event -> "events=" + PercentCoding.encode("s3:" + event))
+      Stream.of(S3Event.values())
+          .map(event -> "events=" + PercentCoding.encode("s3:" + event.label()))
           .reduce((first, next) -> first + "&" + next)
           .orElseThrow();
 

@@ -58,6 +58,7 @@ import tools.jackson.databind.json.JsonMapper;
 class NotificationTest {
   private static final String BUCKET = "watched";
   private static final String ARN = "arn:minio:sqs::hook:webhook";
+  private static final String REFUSED_KEY = "always-refused";
   private static final JsonMapper JSON = new JsonMapper();
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
@@ -126,7 +127,9 @@ class NotificationTest {
   private void receive(HttpExchange exchange) throws IOException {
     var body = exchange.getRequestBody().readAllBytes();
     var _ = receiverMayRespond.join();
-    boolean fails = requestsToFail.getAndUpdate(count -> Math.max(0, count - 1)) > 0;
+    boolean fails =
+        requestsToFail.getAndUpdate(count -> Math.max(0, count - 1)) > 0
+            || new String(body, StandardCharsets.UTF_8).contains(REFUSED_KEY);
     if (!fails) {
       var all = new HashMap<String, String>();
       exchange.getRequestHeaders().forEach((name, values) -> all.put(name, values.getFirst()));
@@ -139,9 +142,13 @@ class NotificationTest {
   }
 
   private void notify(Event... events) {
+    notify(BUCKET, events);
+  }
+
+  private void notify(String bucket, Event... events) {
     s3.putBucketNotificationConfiguration(
         put ->
-            put.bucket(BUCKET)
+            put.bucket(bucket)
                 .notificationConfiguration(
                     all -> all.queueConfigurations(rule().events(events).build())));
   }
@@ -284,6 +291,37 @@ class NotificationTest {
     }
     assertThat(sizes).hasSize(3);
     assertThat(sizes.values()).allSatisfy(each -> assertThat(each).isSorted());
+  }
+
+  @Test
+  void refused_events_of_many_buckets_do_not_stop_those_of_another() throws Exception {
+    for (int number = 0; number < 12; number++) {
+      var bucket = "stuck-" + number;
+      s3.createBucket(create -> create.bucket(bucket));
+      notify(bucket, Event.S3_OBJECT_CREATED);
+      s3.putObject(put -> put.bucket(bucket).key(REFUSED_KEY), RequestBody.empty());
+    }
+    while (store.notifications().failures().size() < 8) {
+      Thread.sleep(20);
+    }
+    notify(Event.S3_OBJECT_CREATED);
+
+    put("key", "");
+
+    assertThat(awaitRecords(1)).hasSize(1);
+  }
+
+  @Test
+  void a_new_rule_applies_at_once_also_while_events_are_being_sent() throws Exception {
+    notify(Event.S3_OBJECT_CREATED);
+    put(REFUSED_KEY, "");
+    put("key", "");
+    awaitRecords(1);
+
+    notify(Event.S3_OBJECT_CREATED, Event.S3_OBJECT_REMOVED);
+    s3.deleteObject(delete -> delete.bucket(BUCKET).key("key"));
+
+    assertThat(summary(awaitRecords(2).getLast())).isEqualTo("ObjectRemoved:Delete key");
   }
 
   @Test

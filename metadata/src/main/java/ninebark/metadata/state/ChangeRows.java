@@ -1,5 +1,6 @@
 package ninebark.metadata.state;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,6 +48,9 @@ final class ChangeRows {
 
   /** Maximum changes that one command removes, so that every log entry is applied quickly. */
   static final int MAX_REMOVED = 5_000;
+
+  /** Age up to which changes of a deleted bucket wait. Nobody can end its consumers any more. */
+  private static final Duration KEPT_AFTER_DELETION = Duration.ofDays(7);
 
   private ChangeRows() {}
 
@@ -324,6 +328,9 @@ final class ChangeRows {
     if (before.isEmpty() && names.isEmpty()) {
       return;
     }
+    if (!names.isEmpty()) {
+      resume(rows, bucket.id());
+    }
     var known = before.map(ConsumersRow::positions).orElse(Map.of());
     long last = Bounds.read(rows, RowKeys.feed(bucket.id())).last();
     var positions = new HashMap<>(known);
@@ -345,6 +352,9 @@ final class ChangeRows {
   static void copyConsumers(Batch batch, ChangeFeed first) {
     var rows = batch.rows();
     var id = first.bucket().id();
+    if (first.watched().isPresent() || !first.positions().isEmpty()) {
+      resume(rows, id);
+    }
     var known = consumers(rows, id).map(ConsumersRow::positions).orElse(Map.of());
     long last = Bounds.read(rows, RowKeys.feed(id)).last();
     var positions = new HashMap<String, Long>();
@@ -361,6 +371,7 @@ final class ChangeRows {
 
   /** Keeps the changes for clients that watch the bucket. */
   static void watch(Batch batch, Bucket bucket) {
+    resume(batch.rows(), bucket.id());
     var before = consumers(batch.rows(), bucket.id());
     write(
         batch.rows(),
@@ -369,6 +380,21 @@ final class ChangeRows {
             before.map(ConsumersRow::notifications).orElse(""),
             Optional.of(batch.now()),
             before.map(ConsumersRow::positions).orElse(Map.of())));
+  }
+
+  /**
+   * Leaves out a number if a feed had no consumers for some time. So a client that comes back with
+   * an old position sees that changes are missing.
+   */
+  private static void resume(Draft rows, BucketId bucket) {
+    if (consumers(rows, bucket)
+        .filter(row -> row.watched().isEmpty() && row.positions().isEmpty())
+        .isPresent()) {
+      var key = RowKeys.feed(bucket);
+      var before = Bounds.read(rows, key);
+      remove(rows, bucket, before.removed(), before.last());
+      new Bounds(before.last() + 1, before.last() + 1).write(rows, key);
+    }
   }
 
   private static Optional<ConsumersRow> consumers(Rows rows, BucketId bucket) {
@@ -403,10 +429,14 @@ final class ChangeRows {
     boolean isDeleted = batch.bucket(bucket).isEmpty();
     var oldest = batch.now().minus(ChangeFeed.WATCHED_FOR);
     var watched = found.get().watched().filter(time -> !isDeleted && time.isAfter(oldest));
+    long most = bounds.removed() + MAX_REMOVED;
     long last =
         Math.min(
-            positions.values().stream().mapToLong(each -> each).min().orElse(bounds.last()),
-            bounds.removed() + MAX_REMOVED);
+            positions.values().stream().mapToLong(each -> each).min().orElse(bounds.last()), most);
+    if (isDeleted) {
+      var tooOld = batch.now().minus(KEPT_AFTER_DELETION);
+      last = Math.max(last, lastOld(rows, bucket, bounds.removed(), most, tooOld));
+    }
     long removed =
         Math.max(
             bounds.removed(),
@@ -448,20 +478,19 @@ final class ChangeRows {
     var known = consumers(rows, bucket);
     long last = Math.max(here.last(), there.last());
     var positions = new HashMap<String, Long>();
-    added
-        .positions()
-        .forEach(
-            (name, position) -> {
-              long own =
-                  known.map(ConsumersRow::positions).map(all -> all.get(name)).orElse(here.last());
-              long waiting = here.last() - own + there.last() - position;
-              positions.put(
-                  name,
-                  Math.min(own, position) == ChangeFeed.NOTHING
-                      ? ChangeFeed.NOTHING
-                      : Math.max(0, last - waiting));
-            });
+    // The settings are those of this partition, and the other one may be older or newer.
     var row = known.orElse(added);
+    for (var name : row.positions().keySet()) {
+      long own = known.isEmpty() ? here.last() : row.positions().get(name);
+      long missing = ChangeFeed.isReplication(name) ? ChangeFeed.NOTHING : there.last();
+      long position = added.positions().getOrDefault(name, missing);
+      long waiting = here.last() - own + there.last() - position;
+      positions.put(
+          name,
+          Math.min(own, position) == ChangeFeed.NOTHING
+              ? ChangeFeed.NOTHING
+              : Math.max(0, last - waiting));
+    }
     write(rows, new ConsumersRow(row.bucket(), row.notifications(), row.watched(), positions));
     new Bounds(last, last).write(rows, boundsKey);
     other

@@ -105,7 +105,12 @@ class ChangeFeedTest {
     for (int step = 0; step < 3_000; step++) {
       if (step % 500 == 0) {
         // Consumers start with the next change. Without any, no change is kept.
+        boolean restarts = !isOn && !expected.isEmpty();
         isOn = step % 1_500 != 0;
+        if (restarts) {
+          // One number stands for the changes that were not kept.
+          expected.add(null);
+        }
         consumers(bucket, isOn ? new String[] {"fast", "slow"} : new String[0]);
         long last = feed().map(ChangeFeed::last).orElse(0L);
         assertThat(last).describedAs("seed %s", seed).isEqualTo(expected.size());
@@ -210,6 +215,35 @@ class ChangeFeedTest {
             : List.of(new Expected(Kind.DELETE, key), new Expected(Kind.COPY, target));
       }
     };
+  }
+
+  @Test
+  void a_client_that_watches_again_after_a_day_finds_a_gap() {
+    var bucket = bucket(Versioning.OFF);
+    index.submit(new Command.WatchChanges(bucket));
+    index.submit(put(bucket, "seen", 1));
+    long position = feed().orElseThrow().last();
+    pass(bucket, Duration.ofDays(2));
+    index.submit(put(bucket, "unseen", 1));
+
+    index.submit(new Command.WatchChanges(bucket));
+
+    assertThat(feed().orElseThrow().removed()).isGreaterThan(position);
+  }
+
+  @Test
+  void the_changes_of_a_deleted_bucket_wait_for_a_week() {
+    var bucket = bucket(Versioning.OFF);
+    consumers(bucket, "gone");
+    index.submit(put(bucket, "key", 1));
+    index.submit(new Command.DeleteObject(bucket, new ObjectKey("key"), Precondition.NONE));
+    index.submit(new Command.DeleteBucket(bucket));
+
+    pass(bucket, Duration.ofDays(6));
+    assertThat(changes(bucket, 0)).hasSize(2);
+
+    pass(bucket, Duration.ofDays(2));
+    assertThat(feed()).isEmpty();
   }
 
   @Test

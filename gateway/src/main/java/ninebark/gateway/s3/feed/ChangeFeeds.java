@@ -79,8 +79,11 @@ public final class ChangeFeeds implements AutoCloseable {
       long received =
           feed.positions().values().stream().mapToLong(each -> each).min().orElse(feed.last());
       boolean isDue = feed.due().filter(due -> !due.isAfter(clock.instant())).isPresent();
-      // Those of a watched bucket are removed by age.
-      if (isDue || (feed.watched().isPresent() ? removesOld : feed.removed() < received)) {
+      // Those of a watched or a deleted bucket are removed by age.
+      boolean mayBeOld = feed.watched().isPresent() || feed.removed() < feed.last();
+      if (isDue
+          || (removesOld && mayBeOld)
+          || (feed.watched().isEmpty() && feed.removed() < received)) {
         var _ =
             index.submit(new Command.SaveReceived(feed.partition(), feed.bucket().id(), Map.of()));
       }

@@ -53,7 +53,7 @@ public final class ChangeSender implements AutoCloseable {
   /** Maximum buckets whose changes are sent to one consumer at the same time. */
   private static final int MAX_BUCKETS_PER_CONSUMER = 8;
 
-  /** Maximum time for which changed rules do not apply. */
+  /** Time after which a bucket lets others take their turn, and its rules are read again. */
   private static final long MAX_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final String work;
@@ -91,7 +91,7 @@ public final class ChangeSender implements AutoCloseable {
     /** The feeds with changes that the consumer may lack, as they were a moment ago. */
     private volatile List<ChangeFeed> feeds = List.of();
 
-    /** By the partitions of the feeds. Used by the thread that delivers, or before it starts. */
+    /** By the partitions of the feeds. Used by the thread that delivers. */
     private final Map<Long, Progress> progress = new HashMap<>();
 
     private int failures;
@@ -251,18 +251,16 @@ public final class ChangeSender implements AutoCloseable {
   private void start(Recipient recipient, List<ChangeFeed> feeds) {
     var delivery = running.computeIfAbsent(recipient, _ -> new Delivery());
     delivery.feeds = feeds;
-    var slot =
-        slots.computeIfAbsent(recipient.name(), _ -> new Semaphore(MAX_BUCKETS_PER_CONSUMER));
-    if (!delivery.isDue() || !slot.tryAcquire()) {
+    if (!delivery.isDue()) {
       return;
     }
     delivery.isRunning = true;
     var name = recipient.name();
-    feeds.forEach(feed -> delivery.of(feed, name).restart(feed.positions().get(name)));
+    var slot = slots.computeIfAbsent(name, _ -> new Semaphore(MAX_BUCKETS_PER_CONSUMER, true));
     deliveries.execute(
         () -> {
           try {
-            deliver(name, delivery);
+            deliver(name, delivery, slot);
             delivery.succeed();
           } catch (InterruptedException | InterruptedIOException _) {
             // The server is stopping. Another process continues.
@@ -283,7 +281,6 @@ public final class ChangeSender implements AutoCloseable {
             delivery.fail("internal error, see the log", clock.instant());
           } finally {
             delivery.isRunning = false;
-            slot.release();
           }
         });
   }
@@ -294,41 +291,38 @@ public final class ChangeSender implements AutoCloseable {
             () -> failure instanceof ConnectException ? "connection refused" : failure.toString());
   }
 
-  /** Sends all changes of a bucket to a consumer, and returns when there are no more. */
-  private void deliver(String name, Delivery delivery) throws IOException, InterruptedException {
+  /**
+   * Sends all changes of a bucket to a consumer, and returns when there are no more.
+   *
+   * @param slot taken for each turn, so that no bucket waits for ever
+   */
+  private void deliver(String name, Delivery delivery, Semaphore slot)
+      throws IOException, InterruptedException {
+    delivery.oldest = delivery.oldest.or(() -> Optional.of(clock.instant()));
     // One for all partitions. So changes of a key that a split has moved stay in order.
     var window = new SendingWindow(deliveries, listener(name), System::nanoTime);
     try {
-      while (isBackgroundLeader.getAsBoolean()) {
-        // With the newest rules and partitions, for some time.
-        var feeds = new ArrayList<>(delivery.feeds);
-        if (feeds.isEmpty()) {
-          return;
-        }
-        var consumer = consumers.find(feeds.getFirst(), name);
-        long began = System.nanoTime();
-        while (isBackgroundLeader.getAsBoolean() && System.nanoTime() - began < MAX_NANOS) {
-          window.retry(consumer);
-          boolean isLast = sendNext(feeds, name, consumer, delivery, window);
-          window.await(isLast);
-          if (window.hasAccepted() || window.refusal().isPresent()) {
-            delivery.failure = window.refusal();
+      for (boolean isFirst = true, isDone = false; !isDone; isFirst = false) {
+        slot.acquire();
+        try {
+          // The newest rules and partitions.
+          var feeds = new ArrayList<>(delivery.feeds);
+          if (isFirst) {
+            feeds.forEach(feed -> delivery.of(feed, name).restart(feed.positions().get(name)));
           }
-          delivery.oldest = window.oldest();
-          boolean isReceived = true;
-          for (var feed : feeds) {
-            var progress = delivery.of(feed, name);
-            progress.position = window.position(feed.partition(), progress.read);
-            saveSometimes(feed, name, progress);
-            isReceived &= progress.position == progress.read;
+          isDone =
+              feeds.isEmpty()
+                  || !isBackgroundLeader.getAsBoolean()
+                  || takeTurn(feeds, name, delivery, window);
+          while (!isDone
+              && slot.hasQueuedThreads()
+              && window.isSending()
+              && isBackgroundLeader.getAsBoolean()) {
+            window.await(true);
+            noteProgress(feeds, name, delivery, window);
           }
-          if (isLast && isReceived) {
-            // The next round sends what has gathered until then, which costs less than single
-            // changes.
-            return;
-          }
-          // No partition is always served first.
-          Collections.rotate(feeds, 1);
+        } finally {
+          slot.release();
         }
       }
     } finally {
@@ -336,6 +330,45 @@ public final class ChangeSender implements AutoCloseable {
       delivery.oldest = window.oldest().or(() -> delivery.oldest);
       delivery.progress.forEach(
           (partition, progress) -> progress.position = window.position(partition, progress.read));
+    }
+  }
+
+  /**
+   * Sends the changes that these feeds had when they were listed, for some time. Later ones may be
+   * subject to other rules.
+   *
+   * @return true if the consumer has all of them. The next delivery sends what has gathered until
+   *     then, which costs less than single changes
+   */
+  private boolean takeTurn(
+      List<ChangeFeed> feeds, String name, Delivery delivery, SendingWindow window)
+      throws IOException, InterruptedException {
+    var newest = Collections.max(feeds, Comparator.comparing(feed -> feed.bucket().epoch()));
+    var consumer = consumers.find(newest, name);
+    long began = System.nanoTime();
+    boolean isLast = false;
+    while (!isLast && isBackgroundLeader.getAsBoolean() && System.nanoTime() - began < MAX_NANOS) {
+      window.retry(consumer);
+      isLast = sendNext(feeds, name, consumer, delivery, window);
+      window.await(isLast);
+      noteProgress(feeds, name, delivery, window);
+      // No partition is always served first.
+      Collections.rotate(feeds, 1);
+    }
+    return isLast && window.oldest().isEmpty();
+  }
+
+  private void noteProgress(
+      List<ChangeFeed> feeds, String name, Delivery delivery, SendingWindow window)
+      throws IOException {
+    if (window.hasAccepted() || window.refusal().isPresent()) {
+      delivery.failure = window.refusal();
+    }
+    delivery.oldest = window.oldest();
+    for (var feed : feeds) {
+      var progress = delivery.of(feed, name);
+      progress.position = window.position(feed.partition(), progress.read);
+      saveSometimes(feed, name, progress);
     }
   }
 
@@ -382,13 +415,16 @@ public final class ChangeSender implements AutoCloseable {
           index.query(
               new Query.ListChanges(
                   feed.partition(), feed.bucket().id(), progress.read, BATCH_COUNT));
-      isLast &= changes.size() < BATCH_COUNT;
+      isLast &= changes.size() < BATCH_COUNT || changes.getLast().sequence() >= feed.last();
       long next = changes.isEmpty() ? feed.removed() + 1 : changes.getFirst().sequence();
       if (next > progress.read + 1) {
         gaps.add(new Consumer.Gap(feed.partition(), progress.read + 1, next));
         continue;
       }
       for (var change : changes) {
+        if (change.sequence() > feed.last()) {
+          break;
+        }
         if (feed.has(change.key())) {
           window.send(consumer, feed.partition(), change);
         }

@@ -178,8 +178,7 @@ final class SendingWindow implements AutoCloseable {
       for (var next = next(lane); !next.isEmpty(); next = next(lane)) {
         var changes = next.stream().map(Sending::change).toList();
         try {
-          listener.received(next.getFirst().consumer().receiveAll(changes));
-          accepted(next);
+          accepted(next, next.getFirst().consumer().receiveAll(changes));
         } catch (RefusedException reason) {
           refuse(next, reason);
         }
@@ -225,8 +224,14 @@ final class SendingWindow implements AutoCloseable {
     startThread(lane);
   }
 
-  private synchronized void accepted(List<Sending> sent) {
-    acceptedNanos = Optional.of(nanoClock.getAsLong());
+  /**
+   * @param receivedCount those that concerned the consumer; the others do not show that it works
+   */
+  private synchronized void accepted(List<Sending> sent, int receivedCount) {
+    listener.received(receivedCount);
+    if (receivedCount > 0) {
+      acceptedNanos = Optional.of(nanoClock.getAsLong());
+    }
     finished(sent);
   }
 
@@ -358,7 +363,8 @@ final class SendingWindow implements AutoCloseable {
     throwFailure();
   }
 
-  private boolean isSending() {
+  /** Returns false if all changes were received, or wait for one that is refused. */
+  synchronized boolean isSending() {
     return grouped.running + single.running + grouped.ready.size() + single.ready.size() > 0;
   }
 

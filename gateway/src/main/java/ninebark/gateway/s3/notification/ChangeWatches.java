@@ -158,13 +158,19 @@ public final class ChangeWatches implements AutoCloseable {
       idle();
       long began = System.nanoTime();
       long identityEpoch = state().identityEpoch();
+      long checkedNanos = began;
       do {
         sendChanges();
         if (System.nanoTime() - sentNanos > IDLE_NANOS) {
           idle();
+        }
+        if (System.nanoTime() - checkedNanos > IDLE_NANOS) {
+          checkedNanos = System.nanoTime();
           var state = state();
           if (state.identityEpoch() != identityEpoch
               || !state.bucket().map(now -> now.epoch() == bucket.epoch()).orElse(false)) {
+            // The client goes on from here, if it is still allowed to.
+            idle();
             return;
           }
         }

@@ -216,6 +216,27 @@ class SendingWindowTest {
   }
 
   @Test
+  void a_refused_change_is_kept_if_others_were_only_ignored() throws Exception {
+    Receiver consumer =
+        change -> {
+          if (change.key().value().equals("selected")) {
+            throw new RefusedException("responded with status 401");
+          }
+          return false;
+        };
+    window.send(consumer, 0, change(1, "selected"));
+    window.finish();
+    nanos.addAndGet(Duration.ofMinutes(61).toNanos());
+    window.send(consumer, 0, change(2, "other"));
+    window.finish();
+
+    window.retry(consumer);
+    window.finish();
+
+    assertThat(leftOut).isEmpty();
+  }
+
+  @Test
   void a_consumer_that_refuses_everything_fails() {
     Receiver consumer =
         _ -> {
