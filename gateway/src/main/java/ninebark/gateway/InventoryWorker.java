@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,7 +109,7 @@ final class InventoryWorker implements AutoCloseable {
   private void writeIfDue(Bucket bucket, InventoryDocument inventory, String configuration)
       throws IOException {
     var now = clock.instant();
-    var into = inventory.target().bucket();
+    var into = new ServiceWrites.Target(inventory.target().bucket(), inventory.target().account());
     var folder = InventoryReport.folder(bucket, inventory);
     var service = BucketInventory.service(bucket);
     var name = "inventory " + inventory.id() + " of bucket " + bucket.name().value();
@@ -133,13 +134,18 @@ final class InventoryWorker implements AutoCloseable {
           .write(now);
       refusals.stored(name);
     } catch (S3Exception refused) {
-      refusals.refused(name, into, refused.message());
-      LOG.warn(
-          "{}: not written, next attempt in {} minutes: {}",
-          name,
-          INTERVAL.toMinutes(),
-          refused.message());
+      fail(name, into, refused.message());
+    } catch (InterruptedIOException stopping) {
+      throw stopping;
+    } catch (IOException | RuntimeException failure) {
+      // It must not stop the inventories of other buckets.
+      fail(name, into, failure.toString());
     }
+  }
+
+  private void fail(String name, ServiceWrites.Target into, String reason) {
+    refusals.refused(name, into.bucket(), reason);
+    LOG.warn("{}: not written, next attempt in {} minutes: {}", name, INTERVAL.toMinutes(), reason);
   }
 
   private boolean isDue(
@@ -182,7 +188,12 @@ final class InventoryWorker implements AutoCloseable {
   }
 
   private void put(
-      Principal.Service service, String target, String key, Headers headers, Path file, Instant now)
+      Principal.Service service,
+      ServiceWrites.Target target,
+      String key,
+      Headers headers,
+      Path file,
+      Instant now)
       throws IOException {
     try (var in = new FileInputStream(file.toFile())) {
       var piece = new byte[PIECE_BYTES];

@@ -8,6 +8,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Optional;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
@@ -80,6 +81,10 @@ final class LogDelivery implements AutoCloseable {
       } catch (IOException unavailable) {
         due.subList(i, due.size()).forEach(logs::putBack);
         throw unavailable;
+      } catch (RuntimeException bug) {
+        // It must not cost the logs of other buckets.
+        logs.lose(due.get(i));
+        LOG.error("the access log of bucket {}: internal error", due.get(i).bucket().name(), bug);
       }
     }
   }
@@ -100,7 +105,8 @@ final class LogDelivery implements AutoCloseable {
     try {
       writes.put(
           BucketLogging.service(source.get()),
-          target.get().bucket(),
+          new ServiceWrites.Target(
+              target.get().bucket(), Optional.of(source.get().owner().value())),
           key(target.get(), source.get(), batch.day(), now),
           Headers.builder().add("content-type", "text/plain").build(),
           ByteSource.of(body),

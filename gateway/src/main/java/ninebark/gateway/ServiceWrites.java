@@ -1,8 +1,11 @@
 package ninebark.gateway;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Optional;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.request.Payload;
@@ -18,12 +21,19 @@ import ninebark.metadata.ObjectKey;
  */
 record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handlers) {
   /**
+   * The bucket that a service writes into.
+   *
+   * @param owner id or number of the account that must own it; another one may have taken its name
+   */
+  record Target(String bucket, Optional<String> owner) {}
+
+  /**
    * Checks that a service may write an object now.
    *
    * @throws ninebark.gateway.http.error.S3Exception if the bucket is missing or refuses it
    */
-  void check(Principal.Service service, String bucket, String key, Instant now) throws IOException {
-    var _ = authorized(service, bucket, key, Headers.EMPTY, Payload.NONE, now);
+  void check(Principal.Service service, Target target, String key, Instant now) throws IOException {
+    var _ = authorized(service, target, key, Headers.EMPTY, Payload.NONE, now);
   }
 
   /**
@@ -33,14 +43,14 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
    */
   void put(
       Principal.Service service,
-      String bucket,
+      Target target,
       String key,
       Headers headers,
       ByteSource body,
       long length,
       Instant now)
       throws IOException {
-    var request = authorized(service, bucket, key, headers, Payload.verified(body, length), now);
+    var request = authorized(service, target, key, headers, Payload.verified(body, length), now);
     var _ =
         handlers.run(
             handlers.of(S3Operation.PUT_OBJECT, request.existingBucket(), headers), request);
@@ -48,13 +58,22 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
 
   private S3Request authorized(
       Principal.Service service,
-      String bucket,
+      Target target,
       String key,
       Headers headers,
       Payload payload,
       Instant now)
       throws IOException {
-    var into = index.findBucket(bucket).orElseThrow(() -> RequestAuthorizer.noSuchBucket(bucket));
+    var into =
+        index
+            .findBucket(target.bucket())
+            .orElseThrow(() -> RequestAuthorizer.noSuchBucket(target.bucket()));
+    if (!target.owner().map(into.owner()::isNamed).orElse(true)) {
+      throw S3Error.ACCESS_DENIED.because("It belongs to another account");
+    }
+    if (key.getBytes(StandardCharsets.UTF_8).length > ObjectKey.MAX_BYTES) {
+      throw S3Error.KEY_TOO_LONG.exception();
+    }
     var request = S3Request.ofService(service, into, new ObjectKey(key), headers, payload, now);
     var _ = authorizer.authorize(request, Access.toTarget(request));
     return request;

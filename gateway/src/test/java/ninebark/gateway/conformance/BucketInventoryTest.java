@@ -218,8 +218,17 @@ class BucketInventoryTest {
     }
   }
 
+  @Test
+  void a_prefix_that_leaves_no_room_for_the_names_of_lists_is_refused() {
+    var document = inventory("x", "CSV", "All", "").replace(">all<", ">" + "x".repeat(990) + "<");
+
+    assertThat(root.put("/shop?inventory&id=x", document).outcome())
+        .isEqualTo("400 InvalidArgument");
+  }
+
   @ParameterizedTest
   @CsvSource({
+    "<Format>,<AccountId>123456789012</AccountId><Format>,400 InvalidArgument",
     "<Format>CSV,<Format>ORC,501 NotImplemented",
     "<Field>Size,<Field>ReplicationStatus,501 NotImplemented",
     "arn:aws:s3:::lists,lists,400 InvalidArgument",

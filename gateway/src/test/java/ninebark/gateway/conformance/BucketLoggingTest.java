@@ -171,16 +171,54 @@ class BucketLoggingTest {
   void requests_whose_log_the_target_refuses_are_counted_and_reported()
       throws InterruptedException {
     assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
+    var lostBefore = store.count("ninebark.s3.bucketlogs.lost");
     assertThat(root.delete("/logs?policy").status()).isEqualTo(204);
     var deadline = Instant.now().plusSeconds(60);
-    while (store.count("ninebark.s3.bucketlogs.lost") == 0 && Instant.now().isBefore(deadline)) {
+    while (store.refusedDeliveries().stream().noneMatch(each -> each.contains("watched"))
+        && Instant.now().isBefore(deadline)) {
       root.get("/watched/unlogged");
       Thread.sleep(100);
     }
-    assertThat(store.count("ninebark.s3.bucketlogs.lost")).isPositive();
+    while (store.count("ninebark.s3.bucketlogs.lost") == lostBefore
+        && Instant.now().isBefore(deadline)) {
+      Thread.sleep(100);
+    }
+    assertThat(store.count("ninebark.s3.bucketlogs.lost")).isGreaterThan(lostBefore);
     assertThat(store.refusedDeliveries())
+        .filteredOn(each -> each.contains("watched"))
         .containsExactly(
             "the access log of bucket watched cannot be stored in bucket logs: Access Denied");
+  }
+
+  @Test
+  void a_prefix_that_leaves_no_room_for_the_names_of_logs_is_refused() {
+    var settings = logging("logs", "web/" + "x".repeat(1_010), "");
+
+    assertThat(root.put("/watched?logging", settings).outcome()).isEqualTo("400 InvalidArgument");
+  }
+
+  @Test
+  void logs_do_not_go_to_another_account_that_has_taken_the_name_of_their_target()
+      throws InterruptedException {
+    var policy = POLICY.replace("logs/web", "taken/web").replace(":::watched", ":::private");
+    for (var bucket : List.of("private", "taken")) {
+      assertThat(root.put("/" + bucket, "").status()).isEqualTo(200);
+    }
+    assertThat(root.put("/taken?policy", policy).status()).isEqualTo(204);
+    var other = SignedHttp.other(store);
+    assertThat(root.put("/private?logging", logging("taken", "web/", "")).status()).isEqualTo(200);
+    assertThat(root.delete("/taken", "x-minio-force-delete: true").status()).isEqualTo(204);
+    assertThat(other.put("/taken", "").status()).isEqualTo(200);
+    assertThat(other.put("/taken?policy", policy).status()).isEqualTo(204);
+
+    var deadline = Instant.now().plusSeconds(60);
+    while (store.refusedDeliveries().stream().noneMatch(each -> each.contains("another account"))) {
+      assertThat(Instant.now()).isBefore(deadline);
+      root.get("/private/secret");
+      assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
+      Thread.sleep(100);
+    }
+    assertThat(root.put("/private?logging", "<BucketLoggingStatus/>").status()).isEqualTo(200);
   }
 
   @Test

@@ -112,11 +112,16 @@ public record InventoryDocument(
   /**
    * The place of the lists.
    *
+   * @param account that must own the bucket; empty for any
    * @param prefix of their names; empty for none
    * @param encryptionKey KMS key; empty for the store's own key
    */
   public record Target(
-      String bucket, String prefix, Format format, Optional<String> encryptionKey) {}
+      String bucket,
+      Optional<String> account,
+      String prefix,
+      Format format,
+      Optional<String> encryptionKey) {}
 
   public InventoryDocument {
     fields = Set.copyOf(fields);
@@ -160,6 +165,7 @@ public record InventoryDocument(
         };
     return new Target(
         bucket.substring(ARN.length()),
+        destination.optional("AccountId"),
         destination.optional("Prefix").orElse(""),
         format,
         destination

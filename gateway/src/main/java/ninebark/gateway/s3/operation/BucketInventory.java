@@ -24,6 +24,11 @@ public record BucketInventory(Backend backend) {
     if (into.isEmpty()) {
       throw S3Error.invalidArgument("The target bucket does not exist.", "Bucket", target);
     }
+    var account = inventory.target().account();
+    if (!account.map(into.get().owner()::isNamed).orElse(true)) {
+      throw S3Error.invalidArgument(
+          "The target bucket belongs to another account.", "AccountId", account.get());
+    }
     var folder = InventoryReport.folder(source, inventory);
     if (!new ServiceTarget(backend, into.get())
         .allows(service(source), folder + "data/", request)) {
