@@ -40,6 +40,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.StoredPart;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
@@ -375,9 +376,12 @@ public final class TransitionWorker {
 
     /**
      * Returns the recovery record for the last stripe, from which the object can be found without
-     * the index.
+     * the index. A version has none, because a recovery would make it the current one.
      */
     private RecoveryRecord recoveryRecord() {
+      if (bucket.versioning() != Versioning.OFF) {
+        return RecoveryRecord.NONE;
+      }
       return RecoveryRecordFormat.encode(
           bucket,
           new Command.PutObject(

@@ -29,8 +29,10 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.fixture.MemoryStripes;
@@ -136,6 +138,17 @@ class TransitionWorkerTest {
     assertThat(extents).allMatch(extent -> extent.group().value() == COLD.k());
     assertThat(stripes.content(extents)).isEqualTo(bytes);
     assertThat(stripes.owners.getLast()).isEqualTo(new StripeOwner(1, KEY.value(), 99, 0));
+  }
+
+  @Test
+  void a_recovery_does_not_take_a_moved_version_for_a_new_one() throws Exception {
+    index.submit(new Command.SetVersioning(bucket().id(), Versioning.ENABLED));
+    var bytes = bytes(5_000, 1);
+    put(bytes, md5(bytes));
+
+    var _ = transition(index);
+
+    assertThat(stripes.recoveryRecords).containsOnly(RecoveryRecord.NONE);
   }
 
   @Test

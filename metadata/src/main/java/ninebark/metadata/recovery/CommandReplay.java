@@ -20,6 +20,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -183,6 +184,10 @@ final class CommandReplay {
       }
       buckets.put(original, new RestoredBucket(original, name));
       removeQuotas(found.get());
+      if (found.get().isClosing()) {
+        // This write has cancelled the deletion of the bucket.
+        var _ = index.submit(new Command.DeleteDocument(original, DocumentName.CLOSING));
+      }
       return new Result.Restored("bucket");
     }
     return switch (index.submit(create)) {

@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -391,6 +392,12 @@ public record IndexRecovery(
                   stripe.owner().bucket() != SnapshotNames.OWNER_BUCKET
                       && !known.contains(stripe.extent().stripe()));
       repeatIdentityChanges(index, inventory, new SnapshotReader(stripes));
+      // Renames that were not finished keep their sources, which later writes may have replaced.
+      for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
+        var _ =
+            index.submit(
+                new Command.EndTransfer(open.bucket(), open.source(), open.upload(), false));
+      }
       var replay = new CommandReplay(index, map, stripes, clock::set);
       for (var incomplete : found.incomplete()) {
         replay.addIncomplete(incomplete);

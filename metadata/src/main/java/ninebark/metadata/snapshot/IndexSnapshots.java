@@ -212,13 +212,17 @@ public final class IndexSnapshots implements AutoCloseable {
       if (newest.isEmpty()) {
         dueNanos = now + atMostInterval(NEW_STORE_DELAY).toNanos();
       }
-    } else if (now - dueNanos >= 0 || (isRequested && now - earliestNanos >= 0)) {
-      dueNanos =
-          now + (newest.isEmpty() ? atMostInterval(FIRST_DELAY) : config.interval()).toNanos();
+    } else if ((now - dueNanos >= 0 || (isRequested && now - earliestNanos >= 0))
+        && source.isLeader()) {
+      // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a
+      // new leader does not wait for its own interval, and a failure is repeated soon.
+      boolean isFirst = newest.isEmpty();
+      dueNanos = now + atMostInterval(FIRST_DELAY).toNanos();
       isRequested = false;
       try {
-        if (source.isLeader()) {
-          take();
+        take();
+        if (!isFirst) {
+          dueNanos = now + config.interval().toNanos();
         }
       } finally {
         // Requested snapshots take half of the time at most.

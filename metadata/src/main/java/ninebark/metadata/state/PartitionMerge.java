@@ -11,6 +11,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.rows.AnnotationRow;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.GarbageRow;
@@ -212,11 +213,6 @@ public final class PartitionMerge {
       write();
     }
     GarbageQueue.finishHandOver(batch, _ -> true);
-    // Renames that were not finished keep their sources, which later writes must be able to
-    // replace.
-    for (var transfer : batch.rows().all(Family.SYSTEM, RowKeys.transfers(START))) {
-      batch.rows().delete(Family.SYSTEM, transfer.key());
-    }
     write();
     PartitionState.endCounters(batch.rows());
     write();
@@ -251,8 +247,12 @@ public final class PartitionMerge {
     var root = new RootState(batch);
     for (var row : next.all(Family.BUCKETS, RowKeys.bucketIds())) {
       var copy = RecordRow.BUCKET.decode(row.key(), row.value());
-      if (batch.bucket(copy.id()).filter(known -> known.epoch() < copy.epoch()).isPresent()) {
-        var _ = root.evaluate(new Command.SetVersioning(copy.id(), copy.versioning()));
+      var known = batch.bucket(copy.id());
+      // Which of several copies is the newest is not known, so none suspends versioning.
+      if (known.filter(bucket -> bucket.epoch() < copy.epoch()).isPresent()) {
+        if (known.get().versioning() != Versioning.ENABLED) {
+          var _ = root.evaluate(new Command.SetVersioning(copy.id(), copy.versioning()));
+        }
         copy.lock().ifPresent(lock -> root.evaluate(new Command.SetLockSettings(copy.id(), lock)));
       }
     }

@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
@@ -30,14 +32,38 @@ class CommandReplayTest {
   private final MemoryIndex index = new MemoryIndex();
   private final MemoryStripes stripes = new MemoryStripes(1 << 20);
 
+  private final Bucket bucket =
+      ((Reply.CreateBucket.Created)
+              index.submit(new Command.CreateBucket(new BucketName("bucket"), OWNER, "us-east-1")))
+          .bucket();
+
+  @Test
+  void a_write_cancels_the_deletion_of_a_bucket_in_a_split_index() throws Exception {
+    var _ = index.submit(new Command.AssignPartitionNumber());
+    var _ = index.submit(new Command.PutDocument(bucket.id(), DocumentName.CLOSING, ""));
+
+    replayOneObject();
+
+    assertThat(index.query(new Query.FindBucket(bucket.name())).orElseThrow().isClosing())
+        .isFalse();
+  }
+
   /** The snapshot may contain objects that were deleted later, so it may be fuller than allowed. */
   @Test
   void quotas_refuse_no_committed_object_and_are_kept() throws Exception {
-    var created =
-        index.submit(new Command.CreateBucket(new BucketName("bucket"), OWNER, "us-east-1"));
-    var bucket = ((Reply.CreateBucket.Created) created).bucket();
     var _ = index.submit(new Command.SetQuota(bucket.id(), FULL));
     var _ = index.submit(new Command.SetAccountQuota(OWNER, FULL));
+
+    replayOneObject();
+
+    assertThat(index.query(new Query.FindBucket(bucket.name())).orElseThrow().quota())
+        .isEqualTo(FULL);
+    var account = index.query(new Query.MeasureAccount(OWNER));
+    assertThat(account.quota()).isEqualTo(FULL);
+    assertThat(account.use()).isEqualTo(new Query.Count(1, 9));
+  }
+
+  private void replayOneObject() throws Exception {
     var owner = new StripeOwner(bucket.id().value(), "key", 7, 0);
     var put =
         new Command.PutObject(
@@ -68,10 +94,5 @@ class CommandReplayTest {
       assertThat(replay.refused()).isEmpty();
       assertThat(replay.restored()).hasSize(1);
     }
-    assertThat(index.query(new Query.FindBucket(bucket.name())).orElseThrow().quota())
-        .isEqualTo(FULL);
-    var account = index.query(new Query.MeasureAccount(OWNER));
-    assertThat(account.quota()).isEqualTo(FULL);
-    assertThat(account.use()).isEqualTo(new Query.Count(1, 9));
   }
 }

@@ -39,6 +39,8 @@ import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IndexSnapshotsTest {
   private static final byte[] TABLE = {1, 2, 3, 4, 5};
@@ -48,6 +50,7 @@ class IndexSnapshotsTest {
   private final AtomicLong millis = new AtomicLong(1_000_000_000_000L);
   private final MemoryIndex index = new MemoryIndex(() -> Instant.ofEpochMilli(millis.get()));
   private final MemoryStripes stripes = new MemoryStripes();
+  private volatile boolean isLeader = true;
 
   /** Each object is one stripe in memory. */
   private static final class MemoryStripes implements Stripes {
@@ -151,10 +154,10 @@ class IndexSnapshotsTest {
   }
 
   /** A replica with a single, immutable table. */
-  private static final class OneTable implements IndexSnapshots.Source {
+  private final class OneTable implements IndexSnapshots.Source {
     @Override
     public boolean isLeader() {
-      return true;
+      return isLeader;
     }
 
     @Override
@@ -185,10 +188,17 @@ class IndexSnapshotsTest {
         new SimpleMeterRegistry());
   }
 
-  @Test
-  void a_new_store_has_a_snapshot_within_seconds() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_leader_stores_a_snapshot_that_is_due_within_seconds(boolean wasLeader) throws Exception {
+    isLeader = wasLeader;
     try (var snapshots = snapshots()) {
       snapshots.start();
+      if (!wasLeader) {
+        // Until the first snapshot of a new store was due.
+        Thread.sleep(Duration.ofSeconds(7));
+        isLeader = true;
+      }
       var deadline = Instant.now().plusSeconds(40);
       while (snapshots.coverage().isEmpty() && Instant.now().isBefore(deadline)) {
         Thread.sleep(100);
