@@ -212,6 +212,22 @@ class PastBucketTest {
   }
 
   @Test
+  void a_restore_is_refused_while_it_would_replace_versions() throws InterruptedException {
+    createVersioned("suspended");
+    root.put("/suspended/a", "old");
+    var restore = restoreOf(now(), "");
+    root.put(
+        "/suspended?versioning",
+        "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>");
+    root.put("/suspended/a", "new");
+
+    assertThat(root.post("/suspended?restore-versions", restore).outcome())
+        .isEqualTo("400 InvalidRequest");
+
+    assertThat(root.get("/suspended/a").text()).isEqualTo("new");
+  }
+
+  @Test
   void a_restore_does_not_use_a_key_that_the_bucket_got_later() throws InterruptedException {
     createVersioned("taken");
     root.put("/taken/a", "old");

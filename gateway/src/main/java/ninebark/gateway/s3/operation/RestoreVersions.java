@@ -48,6 +48,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
 
 /**
  * POST /bucket?restore-versions[&amp;prefix=P]: makes the versions that were current at a moment
@@ -85,6 +86,11 @@ record RestoreVersions(Backend backend) implements Operation {
             .only("Moment", "DeleteNewer", "DryRun", "MaxListed", "KeyMarker", "VersionIdMarker");
     var moment = moment(document);
     var index = PastIndex.of(backend, request.bucket(), moment, request.now());
+    if (request.bucket().versioning() != Versioning.ENABLED) {
+      throw S3Error.INVALID_REQUEST.because(
+          "Versioning of bucket %s is suspended, so a restore would replace objects for good. Enable it first."
+              .formatted(request.bucket().name()));
+    }
     var prefix = request.query().first("prefix").orElse("");
     var restore = new Restore(backend, request, moment, document);
     Function<Optional<Position>, Callable<ChangedObjects>> pageAfter =
