@@ -3,8 +3,10 @@ package ninebark.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -135,7 +137,8 @@ class BackupIT {
                   .tagging("a=b"),
           RequestBody.fromString("text"));
       put(s3, "a folder/ä+b", "newer");
-      put(s3, "empty", "");
+      s3.putObject(
+          r -> r.bucket(BUCKET).key("empty").serverSideEncryption("aws:kms"), RequestBody.empty());
       put(s3, "deleted", "no longer needed");
       s3.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
       s3.putObject(r -> r.bucket(BUCKET).key("large"), RequestBody.fromBytes(large));
@@ -174,6 +177,7 @@ class BackupIT {
           .isEqualTo(medium);
       assertThat(anna.getObjectAsBytes(r -> r.bucket(BUCKET).key("before")).asUtf8String())
           .isEqualTo("old");
+      assertThat(s3.headObject(r -> r.bucket(BUCKET).key("empty")).ssekmsKeyId()).isNotNull();
       assertThat(s3.listBuckets().buckets()).hasSize(1);
       if (isEncrypted) {
         assertThat(app.getObjectAsBytes(r -> r.bucket("later").key("k")).asByteArray())
@@ -193,6 +197,102 @@ class BackupIT {
     assertThat(replicate("start", "--to", backup().toString()))
         .startsWith("1 ")
         .contains("has the backup of another store");
+  }
+
+  private String restore(String... arguments) {
+    var all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--data", folder.resolve("first").toString()));
+    return CommandOutput.withExitCode(new RestoreCommand(MINIO), all);
+  }
+
+  private static String text(S3Client s3, String key) {
+    return s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key)).asUtf8String();
+  }
+
+  private static void deleteVersion(S3Client s3, String key, String version) {
+    s3.deleteObject(r -> r.bucket(BUCKET).key(key).versionId(version));
+  }
+
+  @Test
+  void a_bucket_that_was_emptied_and_deleted_comes_back_as_it_was() throws Exception {
+    try (var s3 = first.client();
+        var app = first.otherClient()) {
+      s3.createBucket(r -> r.bucket(BUCKET));
+      assertThat(replicate("start", "--to", backup().toString(), "--buckets", BUCKET))
+          .startsWith("0 ");
+      var kmsKey = first.createKmsKey();
+      s3.putObject(
+          r -> r.bucket(BUCKET).key("secret").serverSideEncryption("aws:kms").ssekmsKeyId(kmsKey),
+          RequestBody.fromString("text"));
+      put(s3, "key", "old");
+      put(s3, "key", "new");
+      put(s3, "long gone", "text");
+      s3.deleteObject(r -> r.bucket(BUCKET).key("long gone"));
+      awaitCopied(1);
+      var before = Instant.now().toString();
+      var all = s3.listObjectVersions(r -> r.bucket(BUCKET));
+      all.versions().forEach(each -> deleteVersion(s3, each.key(), each.versionId()));
+      all.deleteMarkers().forEach(each -> deleteVersion(s3, each.key(), each.versionId()));
+      awaitCopied(1);
+      s3.deleteBucket(r -> r.bucket(BUCKET));
+
+      app.createBucket(r -> r.bucket(BUCKET));
+      assertThat(replicate("start", "--to", backup().toString(), "--buckets", BUCKET))
+          .contains("another account's bucket");
+      app.deleteBucket(r -> r.bucket(BUCKET));
+
+      assertThat(restore("s3://" + BUCKET, "--from", backup().toString()))
+          .startsWith("0 ")
+          .contains("4 versions restored", "3 objects are marked as deleted", "--at");
+      assertThat(restore("s3://" + BUCKET, "--at", before, "--yes")).startsWith("0 2 objects");
+      var restored = versions(s3);
+      assertThat(restore("s3://" + BUCKET, "--from", backup().toString())).contains("0 versions");
+
+      assertThat(versions(s3)).isEqualTo(restored);
+      assertThat(text(s3, "key")).isEqualTo("new");
+      assertThat(s3.headObject(r -> r.bucket(BUCKET).key("secret")).ssekmsKeyId())
+          .isEqualTo(kmsKey);
+    }
+  }
+
+  @Test
+  void a_restore_ends_with_the_objects_that_were_current() throws Exception {
+    try (var s3 = first.client();
+        var link = new NetworkLink(minio.endpoint())) {
+      s3.createBucket(r -> r.bucket(BUCKET));
+      var to = link.address().resolve(backup().getPath()).toString();
+      assertThat(replicate("start", "--to", to, "--buckets", BUCKET)).startsWith("0 ");
+      put(s3, "rolled back", "good");
+      put(s3, "rolled back", "bad");
+      put(s3, "late", "first");
+      put(s3, "deleted", "text");
+      s3.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
+      awaitCopied(1);
+      link.cut();
+      var bad = s3.headObject(r -> r.bucket(BUCKET).key("rolled back")).versionId();
+      deleteVersion(s3, "rolled back", bad);
+      s3.deleteObject(r -> r.bucket(BUCKET).key("late"));
+      put(s3, "late", "second");
+      put(s3, "late", "third");
+      link.repair();
+      awaitCopied(1);
+    }
+    first.close();
+    Files.move(folder.resolve("first"), folder.resolve("lost"));
+    first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
+
+    assertThat(restore("s3://" + BUCKET, "--from", backup().toString())).startsWith("0 ");
+
+    try (var s3 = first.client()) {
+      assertThat(text(s3, "rolled back")).isEqualTo("good");
+      assertThat(versions(s3)).filteredOn(each -> each.startsWith("late")).hasSize(3);
+      // As if the restore had stopped before the delete marker.
+      var expected = versions(s3);
+      var marker = s3.listObjectVersions(r -> r.bucket(BUCKET)).deleteMarkers().getFirst();
+      deleteVersion(s3, marker.key(), marker.versionId());
+      assertThat(restore("s3://" + BUCKET, "--from", backup().toString())).startsWith("0 ");
+      assertThat(versions(s3)).isEqualTo(expected);
+    }
   }
 
   @Test

@@ -32,7 +32,9 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ObjectCannedACL;
+import software.amazon.awssdk.services.s3.model.ObjectLockRetention;
 import software.amazon.awssdk.services.s3.model.ObjectLockRetentionMode;
 import software.amazon.awssdk.services.s3.model.ObjectOwnership;
 import software.amazon.awssdk.services.s3.model.QueueConfiguration;
@@ -253,6 +255,113 @@ class ReplicationTest {
             here.headObject(r -> r.bucket(BUCKET).key("archived")).replicationStatus()
                 == ReplicationStatus.FAILED);
     Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+  }
+
+  private static void retain(S3Client s3, Optional<Instant> until) {
+    var retention = ObjectLockRetention.builder();
+    until.ifPresent(
+        time -> retention.mode(ObjectLockRetentionMode.GOVERNANCE).retainUntilDate(time));
+    s3.putObjectRetention(
+        r ->
+            r.bucket(BUCKET)
+                .key("key")
+                .retention(retention.build())
+                .bypassGovernanceRetention(true));
+  }
+
+  private static HeadObjectResponse head(S3Client s3, String key) {
+    return s3.headObject(r -> r.bucket(BUCKET).key(key));
+  }
+
+  @Test
+  void a_retention_that_is_shortened_or_removed_is_copied_and_ends_no_legal_hold()
+      throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
+    replicate(first, "start", "--to", toSecond.address().toString());
+    put(here, "key", "text");
+    Await.await(
+        TIMEOUT, () -> head(here, "key").replicationStatus() == ReplicationStatus.COMPLETED);
+    there.putObjectLegalHold(r -> r.bucket(BUCKET).key("key").legalHold(h -> h.status("ON")));
+    var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+
+    for (var until :
+        List.of(
+            Optional.of(now.plusSeconds(7_200)),
+            Optional.of(now.plusSeconds(3_600)),
+            Optional.<Instant>empty())) {
+      retain(here, until);
+      Await.await(
+          TIMEOUT,
+          () -> until.equals(Optional.ofNullable(head(there, "key").objectLockRetainUntilDate())));
+    }
+
+    assertThat(head(there, "key").objectLockLegalHoldStatusAsString()).isEqualTo("ON");
+  }
+
+  @Test
+  void an_object_that_the_other_site_refuses_does_not_stop_the_others() throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET));
+    put(here, "first", "text");
+    replicate(first, "start", "--to", toSecond.address().toString());
+    Await.await(
+        TIMEOUT, () -> head(here, "first").replicationStatus() == ReplicationStatus.COMPLETED);
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*",
+          "Action": "s3:PutObject", "Resource": "arn:aws:s3:::photos/refused"}]}
+        """;
+    there.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
+
+    put(here, "refused", "text");
+    Await.await(
+        TIMEOUT, () -> head(here, "refused").replicationStatus() == ReplicationStatus.FAILED);
+    put(here, "later", "text");
+    Await.await(TIMEOUT, () -> versions(there).size() == 2);
+
+    there.deleteBucketPolicy(r -> r.bucket(BUCKET));
+    awaitEqual();
+    Await.await(
+        TIMEOUT, () -> head(here, "refused").replicationStatus() == ReplicationStatus.COMPLETED);
+  }
+
+  @Test
+  void a_copy_needs_the_same_kms_key_as_its_original() throws Exception {
+    for (var s3 : List.of(here, there)) {
+      // Each site creates a default key of its own.
+      s3.createBucket(r -> r.bucket(BUCKET));
+      s3.putObject(
+          r ->
+              r.bucket(BUCKET)
+                  .key(s3 == here ? "default" : "other")
+                  .serverSideEncryption("aws:kms"),
+          RequestBody.fromString("text"));
+    }
+    var key = first.createKmsKey();
+    here.putObject(
+        r -> r.bucket(BUCKET).key("key").serverSideEncryption("aws:kms").ssekmsKeyId(key),
+        RequestBody.fromString("text"));
+
+    replicate(first, "start", "--to", toSecond.address().toString());
+
+    Await.await(TIMEOUT, () -> versions(there).size() == 3);
+    assertThat(head(there, "key").ssekmsKeyId()).isEqualTo(key);
+    assertThat(head(there, "default").serverSideEncryptionAsString()).isEqualTo("aws:kms");
+    assertThat(there.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
+        .isEqualTo("text");
+  }
+
+  @Test
+  void a_site_without_the_kms_keys_uses_its_default_key() throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET));
+    var key = first.createKmsKey();
+    here.putObject(
+        r -> r.bucket(BUCKET).key("key").serverSideEncryption("aws:kms").ssekmsKeyId(key),
+        RequestBody.fromString("text"));
+
+    replicate(first, "start", "--to", toSecond.address().toString(), "--buckets", BUCKET);
+
+    awaitEqual();
+    assertThat(head(there, "key").ssekmsKeyId()).isNotNull().isNotEqualTo(key);
   }
 
   /** Starts a web server that keeps the events that it gets. */

@@ -9,6 +9,10 @@ import ninebark.deploy.config.HostPort;
 import ninebark.deploy.credentials.RootCredentials;
 import ninebark.deploy.process.Store;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.kms.KmsClient;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
@@ -65,6 +69,20 @@ public final class TestStore implements AutoCloseable {
   /** Returns an SDK client with the access key of a user. */
   public S3Client client(String accessKey, String secretKey) {
     return StoreProcess.client(endpoint(), AwsBasicCredentials.create(accessKey, secretKey));
+  }
+
+  /** Creates a KMS key of the root user, and returns its ARN. */
+  String createKmsKey() {
+    var root = AwsBasicCredentials.create(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
+    try (var kms =
+        KmsClient.builder()
+            .endpointOverride(endpoint())
+            .region(Region.US_EAST_1)
+            .httpClientBuilder(UrlConnectionHttpClient.builder())
+            .credentialsProvider(StaticCredentialsProvider.create(root))
+            .build()) {
+      return kms.createKey().keyMetadata().arn();
+    }
   }
 
   S3Client otherClient() {

@@ -211,7 +211,7 @@ public final class Gateway {
                 ::increment);
     var destinations = new Destinations(config.destinations(), identities);
     var watches = new ChangeWatches(index);
-    var replicationTargets = new ReplicationTargets(index, secrets);
+    var replicationTargets = new ReplicationTargets(index, secrets, kmsKeys::nameElsewhere);
     var backend =
         new Backend(
             new RequestingIndex(index),

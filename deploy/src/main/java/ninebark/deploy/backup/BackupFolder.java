@@ -80,6 +80,10 @@ public record BackupFolder(
         isEncrypted);
   }
 
+  String descriptionKey(String name) {
+    return folder + BUCKETS + name;
+  }
+
   Optional<BucketDescription> describe(String name) throws IOException, InterruptedException {
     return read(BUCKETS + name)
         .map(

@@ -8,8 +8,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BinaryOperator;
 import ninebark.deploy.migrate.BucketCopier;
 import ninebark.deploy.migrate.BucketCopier.PublicPolicies;
 import ninebark.deploy.migrate.BucketSetting;
@@ -24,6 +27,7 @@ import ninebark.deploy.s3.ListedVersion;
 import ninebark.deploy.s3.ParallelKeys;
 import ninebark.deploy.s3.S3Client;
 import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.services.minio.MinioArchive;
@@ -40,6 +44,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
   private static final String IMPORT = "/minio/admin/v3/import-iam";
   private static final int KEYS_IN_PARALLEL = 32;
   private static final int NOT_FOUND = 404;
+  private static final int CONFLICT = 409;
   private static final Throttle UNLIMITED = new Throttle(0);
 
   /** Settings that act on objects. Others refer to buckets, so they also come at the end. */
@@ -53,9 +58,12 @@ public record BackupRestore(BackupFolder from, S3Client to) {
   /**
    * Result for one bucket.
    *
-   * @param failures sentences about objects that were not
+   * @param deleted number of objects that have got a delete marker as their newest version
+   * @param lastDeletion time of the newest of these markers
+   * @param failures sentences about objects that were not restored
    */
-  public record Result(long versions, long bytes, List<String> failures) {}
+  public record Result(
+      long versions, long bytes, long deleted, Instant lastDeletion, List<String> failures) {}
 
   /** Returns the names of all buckets in the backup. */
   public List<String> buckets() throws IOException, InterruptedException {
@@ -141,7 +149,12 @@ public record BackupRestore(BackupFolder from, S3Client to) {
       }
       keys.finish();
     }
-    return new Result(versions.get(), restored.bytes.get(), restored.failures);
+    return new Result(
+        versions.get(),
+        restored.bytes.get(),
+        restored.deleted.get(),
+        restored.lastDeletion.get(),
+        restored.failures);
   }
 
   /** The objects of one bucket that are being restored. Threads: safe. */
@@ -152,6 +165,8 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     private final AtomicLong versions;
     private final SourceBucket source;
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong deleted = new AtomicLong();
+    private final AtomicReference<Instant> lastDeletion = new AtomicReference<>(Instant.EPOCH);
     private final List<String> failures = new CopyOnWriteArrayList<>();
 
     Restored(BucketDescription bucket, boolean hasVersions, AtomicLong versions) {
@@ -170,56 +185,116 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     void restore(List<ListedVersion> copies) throws IOException, InterruptedException {
       var key = copies.getFirst().key().substring(bucket.prefix().length());
       var path = S3Client.path(bucket.name(), key);
-      boolean isRestored = false;
       try {
+        var history = new ArrayList<KeptVersion>();
+        boolean isOwn = false;
         for (var copy : copies.reversed()) {
-          if (!copy.isMarker()) {
-            isRestored |= restore(copy, path);
+          if (copy.isMarker()) {
+            history.add(new KeptVersion(copy, copy, Optional.empty()));
+          } else {
+            var head = head(copy);
+            var kept = KeptVersion.of(copy, head);
+            history.add(kept);
+            var found = find(path, kept.original());
+            if (found.isEmpty()) {
+              put(path, kept.original(), kept, head);
+            }
+            isOwn |= found.filter(here -> !isCopy(here)).isPresent();
           }
         }
-        if (isRestored && copies.getFirst().isMarker()) {
-          var _ = owner.send("DELETE", path, Headers.EMPTY, BodyHandlers.discarding());
+        // If the store never lost the key, it knows better which version is current.
+        if (!isOwn) {
+          addAll(path, history);
         }
       } catch (S3Client.RefusedException refused) {
         failures.add(key + ": " + refused.getMessage());
       }
     }
 
-    /** Returns false if the store has the version. */
-    private boolean restore(ListedVersion copy, String path)
+    private void addAll(String path, List<KeptVersion> history)
         throws IOException, InterruptedException {
-      var target = source.target(copy, "");
-      var head = from.store().send("HEAD", target, Headers.EMPTY, BodyHandlers.discarding());
-      var kept = KeptVersion.of(copy, head);
-      var original = kept.original();
-      if (exists(path, original)) {
-        return false;
+      var additions = RestorePlan.additions(history);
+      boolean isAdded = false;
+      for (var addition : additions) {
+        var version = addition.version();
+        if (addition.content().isEmpty()) {
+          isAdded = addMarker(path, version);
+        } else if (find(path, version).isEmpty()) {
+          put(path, version, addition.content().get(), head(addition.content().get().copy()));
+        }
       }
-      var attributes = VersionCopier.attributes(from.store(), source, copy, head).build();
+      if (isAdded && history.getLast().copy().isMarker()) {
+        deleted.incrementAndGet();
+        lastDeletion.accumulateAndGet(
+            additions.getLast().version().lastModified(), BinaryOperator.maxBy(Instant::compareTo));
+      }
+    }
+
+    /** Returns false if the store has the marker. */
+    private boolean addMarker(String path, ListedVersion marker)
+        throws IOException, InterruptedException {
+      try {
+        var headers = ReplicaHeader.VALUE.and(VersionCopier.identity(marker));
+        var _ = owner.send("DELETE", path, headers, BodyHandlers.discarding());
+        return true;
+      } catch (S3Client.RefusedException refused) {
+        if (refused.status() == CONFLICT) {
+          return false;
+        }
+        throw refused;
+      }
+    }
+
+    private S3Client.Response<?> head(ListedVersion copy) throws IOException, InterruptedException {
+      return from.store()
+          .send("HEAD", source.target(copy, ""), Headers.EMPTY, BodyHandlers.discarding());
+    }
+
+    /**
+     * Stores a version.
+     *
+     * @param head describes the copy with its content
+     */
+    private void put(
+        String path, ListedVersion version, KeptVersion kept, S3Client.Response<?> head)
+        throws IOException, InterruptedException {
+      var attributes = VersionCopier.attributes(from.store(), source, kept.copy(), head).build();
       new ObjectUpload(owner, ReplicaHeader.VALUE)
           .put(
               path,
               KeptVersion.restored(attributes, Instant.now()),
-              VersionCopier.identity(original),
-              original.bytes(),
-              source(kept, target));
+              VersionCopier.identity(version),
+              version.bytes(),
+              source(kept, source.target(kept.copy(), "")));
       versions.incrementAndGet();
-      bytes.addAndGet(original.bytes());
-      return true;
+      bytes.addAndGet(version.bytes());
     }
 
-    private boolean exists(String path, ListedVersion original)
+    /** Describes a version; empty if the store lacks it, or has an older one without an id. */
+    private Optional<S3Client.Response<?>> find(String path, ListedVersion version)
         throws IOException, InterruptedException {
       try {
-        var version = path + "?versionId=" + PercentCoding.encode(original.id());
-        var _ = owner.send("HEAD", version, Headers.EMPTY, BodyHandlers.discarding());
-        return true;
+        var target = path + "?versionId=" + PercentCoding.encode(version.id());
+        var found = owner.send("HEAD", target, Headers.EMPTY, BodyHandlers.discarding());
+        boolean isOlder =
+            version.id().equals(ListedVersion.NO_ID)
+                && !found.header("etag").orElse("").contains(version.etag())
+                && found
+                    .header("last-modified")
+                    .flatMap(HttpDates::parse)
+                    .filter(time -> time.isBefore(version.lastModified().minusSeconds(1)))
+                    .isPresent();
+        return isOlder ? Optional.empty() : Optional.of(found);
       } catch (S3Client.RefusedException missing) {
         if (missing.status() == NOT_FOUND) {
-          return false;
+          return Optional.empty();
         }
         throw missing;
       }
+    }
+
+    private static boolean isCopy(S3Client.Response<?> version) {
+      return version.header("x-amz-replication-status").filter("REPLICA"::equals).isPresent();
     }
 
     /** Returns what reads the original bytes. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import ninebark.deploy.migrate.ObjectUpload;
 import ninebark.deploy.migrate.SourceBucket;
 import ninebark.deploy.migrate.SourceStream;
@@ -64,6 +65,7 @@ public final class BucketBackup implements Consumer {
   private final Bucket bucket;
   private final String arn;
   private final ReplicationDocument rules;
+  private final Function<ObjectInfo, Headers> kmsKeys;
   private final S3Client own;
   private final BackupFolder folder;
   private final Backup form;
@@ -74,6 +76,7 @@ public final class BucketBackup implements Consumer {
   private final SourceBucket source;
 
   /**
+   * @param kmsKeys returns the headers that give a copy the KMS key of an object
    * @param own reads this store
    * @param folder the backup of this store
    * @param form how the target keeps this bucket
@@ -85,6 +88,7 @@ public final class BucketBackup implements Consumer {
       Bucket bucket,
       ReplicationTarget target,
       ReplicationDocument rules,
+      Function<ObjectInfo, Headers> kmsKeys,
       S3Client own,
       BackupFolder folder,
       Backup form,
@@ -96,6 +100,7 @@ public final class BucketBackup implements Consumer {
     this.arn = target.arn();
     this.failed = new FailedCopies(index, bucket.id(), arn);
     this.rules = rules;
+    this.kmsKeys = kmsKeys;
     this.own = own;
     this.folder = folder;
     this.form = form;
@@ -109,10 +114,10 @@ public final class BucketBackup implements Consumer {
   public boolean receive(Change change) throws IOException, InterruptedException {
     return switch (change.kind()) {
       case PUT, POST, COPY, COMPLETE_UPLOAD -> copy(change.key(), change.version());
-      case ADD_DELETE_MARKER, EXPIRE_BY_DELETE_MARKER -> update(change.key());
+      case ADD_DELETE_MARKER, EXPIRE_BY_DELETE_MARKER -> update(change);
       case DELETE, EXPIRE -> {
         boolean isDeleted = delete(change.key(), change.version());
-        yield update(change.key()) || isDeleted;
+        yield update(change) || isDeleted;
       }
       case PUT_TAGS, DELETE_TAGS -> updateTags(change.key());
       // The lock is as it was when the object was written.
@@ -200,6 +205,14 @@ public final class BucketBackup implements Consumer {
     return KeptVersion.isIn(info) ? Optional.empty() : rules.ruleFor(arn, key.value(), info.tags());
   }
 
+  /** Follows a deletion, unless the key was written since: those versions follow in their order. */
+  private boolean update(Change deletion) throws IOException, InterruptedException {
+    return newest(deletion.key())
+            .filter(each -> each.lastModified().isAfter(deletion.time()))
+            .isEmpty()
+        && update(deletion.key());
+  }
+
   /** Makes the newest object of a key in the backup equal to the newest one here. */
   private boolean update(ObjectKey key) throws IOException, InterruptedException {
     var here = newest(key);
@@ -278,20 +291,17 @@ public final class BucketBackup implements Consumer {
     rule(info.key(), info)
         .flatMap(Rule::storageClass)
         .ifPresent(name -> storageClass.add("x-amz-storage-class", name));
+    var more = storageClass.build().and(kmsKeys.apply(info));
     try {
       if (version.bytes() <= VersionCopier.MAX_BUFFERED_BYTES) {
         var object = read("GET", version, BodyHandlers.ofByteArray());
         throttle.await(object.body().length);
-        write(
-            version,
-            object,
-            storageClass.build(),
-            (_, _) -> new ByteArrayInputStream(object.body()));
+        write(version, object, more, (_, _) -> new ByteArrayInputStream(object.body()));
       } else {
         write(
             version,
             read("HEAD", version, BodyHandlers.discarding()),
-            storageClass.build(),
+            more,
             (start, end) ->
                 new SourceStream(
                     own,

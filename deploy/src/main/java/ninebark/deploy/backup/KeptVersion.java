@@ -10,11 +10,12 @@ import ninebark.deploy.s3.ListedVersion;
 import ninebark.deploy.s3.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.s3.parameter.ImportHeaders;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.metadata.ObjectInfo;
 
 /**
  * A version of an object in a backup. The other store assigns its own id, time and ETag, so the
- * original ones are metadata of the copy, and so is the lock. Pure.
+ * original ones are metadata of the copy, and so are the lock and the KMS key. Pure.
  *
  * @param copy the version as the other store knows it
  * @param original the version that was copied; the copy itself if it was written by other means
@@ -28,6 +29,7 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
   private static final String IDENTITY = "x-amz-ninebark-";
 
   private static final String LOCK = "x-amz-object-lock-";
+  private static final String KEPT_KMS_KEY = METADATA + "kms-key";
   private static final String KEPT_LOCK = METADATA + "lock-";
 
   /**
@@ -88,7 +90,9 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
         kept.add(metadata(name), all.value(at));
       } else if (name.startsWith(LOCK)) {
         kept.add(KEPT_LOCK + name.substring(LOCK.length()), all.value(at));
-      } else if (!name.startsWith(METADATA)) {
+      } else if (name.equals(ObjectEncryption.KMS_KEY)) {
+        kept.add(KEPT_KMS_KEY, all.value(at));
+      } else if (!name.startsWith(METADATA) && !name.equals(ObjectEncryption.ALGORITHM)) {
         kept.add(name, all.value(at));
       }
     }
@@ -117,7 +121,8 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
         headers.add(name, attributes.value(at));
       }
     }
-    return headers.build();
+    var key = attributes.first(KEPT_KMS_KEY).map(ObjectEncryption::withKmsKey);
+    return headers.build().and(key.orElse(Headers.EMPTY));
   }
 
   /** Returns true if this is a copy of the version. */

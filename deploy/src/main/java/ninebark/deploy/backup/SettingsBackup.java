@@ -36,11 +36,22 @@ public record SettingsBackup(
   /**
    * Begins the backup of a bucket.
    *
-   * @throws IOException if the folder has the backup of another store
+   * @throws IOException if the folder has the backup of another store, or of another account's
+   *     bucket
    */
   public void start(BackupFolder folder, Bucket bucket, Backup form)
       throws IOException, InterruptedException {
     folder.reserve(store);
+    var name = bucket.name().value();
+    // A restore would give its versions to the new owner.
+    if (folder
+        .describe(name)
+        .filter(old -> !old.owner().equals(bucket.owner().value()))
+        .isPresent()) {
+      throw new IOException(
+          "the backup has another account's bucket of this name: delete %s and %s there, or use another folder"
+              .formatted(form.prefix(), folder.descriptionKey(name)));
+    }
     folder.write(describe(bucket, form), form.isEncrypted());
     writeUsers(folder);
   }

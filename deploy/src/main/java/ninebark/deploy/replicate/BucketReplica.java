@@ -7,8 +7,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import ninebark.deploy.migrate.Differences;
 import ninebark.deploy.migrate.SourceBucket;
 import ninebark.deploy.migrate.Throttle;
@@ -25,7 +28,9 @@ import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.s3.backend.Limits;
+import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.feed.Consumer;
+import ninebark.gateway.s3.feed.RefusedException;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ReplicaArchive;
@@ -75,13 +80,25 @@ final class BucketReplica implements Consumer {
   /** The other store has the version already. */
   private static final String IS_THERE = "ConditionalRequestConflict";
 
+  /** Errors by which a store that works refuses one object. */
+  private static final Set<Integer> REFUSALS = Set.of(400, FORBIDDEN);
+
+  private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
+
+  /** Asks for the other store's default key. */
+  private static final Headers DEFAULT_KMS_KEY = ObjectEncryption.withKmsKey(ObjectKeys.S3_ALIAS);
+
   /** Time in which no other process takes over and copies a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
+
+  /** Two sites that repeat a change of the same version pause at random, so that one is last. */
+  private static final long MAX_CONFLICT_PAUSE_MILLIS = 500;
 
   private final Index index;
   private final Bucket bucket;
   private final String arn;
   private final ReplicationDocument rules;
+  private final Function<ObjectInfo, Headers> encryption;
   private final S3Client own;
   private final S3Client other;
   private final SourceBucket source;
@@ -93,7 +110,11 @@ final class BucketReplica implements Consumer {
   private final Throttle throttle;
   private final FailedCopies failed;
 
+  /** True if the other store gets the KMS keys of this one. */
+  private final boolean getsKeys;
+
   /**
+   * @param encryption returns the headers that give a copy the KMS key of an object
    * @param own reads this store
    * @param other writes to the store of the target
    * @param cipher decrypts small objects
@@ -105,6 +126,7 @@ final class BucketReplica implements Consumer {
       Bucket bucket,
       ReplicationTarget target,
       ReplicationDocument rules,
+      Function<ObjectInfo, Headers> encryption,
       S3Client own,
       S3Client other,
       DataCipher cipher,
@@ -116,7 +138,9 @@ final class BucketReplica implements Consumer {
     this.bucket = bucket;
     this.arn = target.arn();
     this.failed = new FailedCopies(index, bucket.id(), arn);
+    this.getsKeys = target.takesAll();
     this.rules = rules;
+    this.encryption = encryption;
     this.own = own;
     this.other = other;
     this.count = count;
@@ -150,6 +174,28 @@ final class BucketReplica implements Consumer {
 
   @Override
   public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
+    try {
+      return copyChanges(changes);
+    } catch (S3Client.RefusedException refused) {
+      boolean concernsObjects =
+          refused.isOf(other)
+              && REFUSALS.contains(refused.status())
+              && (changes.size() > 1 || markFailed(changes.getFirst(), refused.reason()));
+      // It is sent again, but other keys do not wait for it.
+      throw concernsObjects ? new RefusedException(refused.getMessage()) : refused;
+    }
+  }
+
+  /** Gives a version the status FAILED until it is copied. Returns false if it does not exist. */
+  private boolean markFailed(Change change, String reason) throws IOException {
+    var found = find(new VersionName(change.key(), change.version())).hit();
+    if (found.isPresent() && !FailedCopies.isMarked(found.get())) {
+      failed.add(found.get(), rules.ruleFor(arn, change.key().value(), found.get().tags()), reason);
+    }
+    return found.isPresent();
+  }
+
+  private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
     if (changes.size() == 1 && batchCount(changes.getFirst()) == 1) {
       return receive(changes.getFirst()) ? 1 : 0;
     }
@@ -236,6 +282,7 @@ final class BucketReplica implements Consumer {
         // A version of another class may be archived: it must be restored before it can be copied.
         boolean canAdd =
             rule.isPresent()
+                && !FailedCopies.isMarked(info)
                 && info.storageClass().equals(STANDARD)
                 && object.content() instanceof Content.Inline
                 && ObjectEncryption.attributes(info.headers()).isEmpty();
@@ -379,10 +426,12 @@ final class BucketReplica implements Consumer {
       }
       boolean isHeld =
           there.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isPresent();
-      var until = there.header("x-amz-object-lock-retain-until-date").map(Instant::parse);
-      if (isHeld != info.lock().legalHold()
-          || !until.equals(info.lock().retention().map(Retention::until))) {
-        setLock(info);
+      if (isHeld != info.lock().legalHold()) {
+        setLegalHold(info);
+      }
+      // A comparison does not know which is newer, so it shortens no retention.
+      if (isLonger(info, there)) {
+        setRetention(info);
       }
     }
   }
@@ -424,10 +473,18 @@ final class BucketReplica implements Consumer {
   }
 
   private boolean send(ObjectInfo info) throws IOException, InterruptedException {
-    return send(
-        ListedVersion.of(info),
-        ImportHeaders.access(bucket, info),
-        storageClass(info, rules.ruleFor(arn, info.key().value(), info.tags())));
+    var version = ListedVersion.of(info);
+    var access = ImportHeaders.access(bucket, info);
+    var storageClass = storageClass(info, rules.ruleFor(arn, info.key().value(), info.tags()));
+    try {
+      return send(version, access.and(encryption.apply(info)), storageClass);
+    } catch (S3Client.RefusedException refused) {
+      // If keys are copied, this one will arrive.
+      if (getsKeys || !refused.code().equals(KMS_KEY_MISSING)) {
+        throw refused;
+      }
+      return send(version, access.and(DEFAULT_KMS_KEY), storageClass);
+    }
   }
 
   /** Returns the header with the storage class of a copy; none for the default class. */
@@ -507,9 +564,10 @@ final class BucketReplica implements Consumer {
     return true;
   }
 
-  /** Copies the tags, the ACL or the lock of a version. */
+  /** Copies the tags, the ACL, the retention or the legal hold of a version. */
   private boolean update(Change change) throws IOException, InterruptedException {
-    var found = find(new VersionName(change.key(), change.version())).hit();
+    var version = new VersionName(change.key(), change.version());
+    var found = find(version).hit();
     var rule = found.flatMap(info -> rules.ruleFor(arn, change.key().value(), info.tags()));
     if (rule.isEmpty()
         || (ReplicationStatus.isReplica(found.get()) && !rule.get().copiesChangesOfReplicas())) {
@@ -517,18 +575,31 @@ final class BucketReplica implements Consumer {
     }
     var info = found.get();
     try {
-      switch (change.kind()) {
-        case PUT_TAGS, DELETE_TAGS -> put(info, "tagging=", TagSet.document(info.tags()));
-        case PUT_ACL -> setAcl(info);
-        default -> setLock(info);
+      update(change.kind(), info);
+      // If both sites have sent a change at the same time, each has that of the other one now.
+      for (var now = find(version).hit();
+          now.isPresent() && !now.get().equals(info);
+          now = find(version).hit()) {
+        Thread.sleep(ThreadLocalRandom.current().nextLong(MAX_CONFLICT_PAUSE_MILLIS));
+        info = find(version).hit().orElse(now.get());
+        update(change.kind(), info);
       }
     } catch (S3Client.RefusedException refused) {
       if (refused.status() != NOT_FOUND) {
         throw refused;
       }
-      return send(info);
+      return send(info) && succeed(info);
     }
-    return true;
+    return succeed(info);
+  }
+
+  private void update(Change.Kind kind, ObjectInfo info) throws IOException, InterruptedException {
+    switch (kind) {
+      case PUT_TAGS, DELETE_TAGS -> put(info, "tagging=", TagSet.document(info.tags()));
+      case PUT_ACL -> setAcl(info);
+      case PUT_RETENTION -> setRetention(info);
+      default -> setLegalHold(info);
+    }
   }
 
   private static AccessControlList acl(ObjectInfo info) {
@@ -544,19 +615,47 @@ final class BucketReplica implements Consumer {
     put(info, "acl=", acl(info).document(AccountId::value));
   }
 
-  private void setLock(ObjectInfo info) throws IOException, InterruptedException {
-    // One that has ended has no effect, and is refused.
-    Optional<Retention> retention =
-        info.lock().retention().filter(each -> each.until().isAfter(Instant.now()));
-    if (retention.isPresent()) {
-      put(
-          info,
-          "retention=",
-          XmlWriter.document("Retention", 256)
-              .text("Mode", retention.get().mode().name())
-              .text("RetainUntilDate", retention.get().until().toString())
-              .close("Retention"));
+  /** Returns the retention of a version. One that has ended has no effect, and is refused. */
+  private static Optional<Retention> activeRetention(ObjectInfo info) {
+    return info.lock().retention().filter(each -> each.until().isAfter(Instant.now()));
+  }
+
+  /** Returns true if a version is retained for longer than its copy. */
+  private static boolean isLonger(ObjectInfo info, S3Client.Response<?> copy) {
+    var until =
+        copy.header("x-amz-object-lock-retain-until-date").map(Instant::parse).orElse(Instant.MIN);
+    return activeRetention(info).filter(each -> each.until().isAfter(until)).isPresent();
+  }
+
+  private void setRetention(ObjectInfo info) throws IOException, InterruptedException {
+    var xml = XmlWriter.document("Retention", 256);
+    activeRetention(info)
+        .ifPresent(
+            each ->
+                xml.text("Mode", each.mode().name())
+                    .text("RetainUntilDate", each.until().toString()));
+    var document = xml.close("Retention").bytes();
+    var version = ListedVersion.of(info);
+    var target = source.copyTarget(version, "retention=");
+    try {
+      var _ = other.send("PUT", target, ReplicaHeader.VALUE, document);
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() != FORBIDDEN) {
+        throw refused;
+      }
+      var there =
+          other.send(
+              "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
+      // Nobody can shorten one of that mode. A user with the right to do so has shortened others.
+      if (there.header("x-amz-object-lock-mode").filter("COMPLIANCE"::equals).isEmpty()) {
+        var _ = other.send("PUT", target, OVERRIDING_LOCKS, document);
+      } else if (isLonger(info, there)) {
+        throw refused;
+      }
     }
+  }
+
+  private void setLegalHold(ObjectInfo info) throws IOException, InterruptedException {
     put(
         info,
         "legal-hold=",

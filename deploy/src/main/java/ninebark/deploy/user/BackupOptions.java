@@ -3,6 +3,7 @@ package ninebark.deploy.user;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +112,14 @@ final class BackupOptions {
                   name,
                   Amounts.count(result.versions(), "version"),
                   Amounts.bytes(result.bytes())));
+      if (result.deleted() > 0) {
+        report.accept(
+            "  %s marked as deleted, the last at %s. To undo deletions: ninebark restore s3://%s --at TIME"
+                .formatted(
+                    Amounts.count(result.deleted(), "object is", "objects are"),
+                    result.lastDeletion().truncatedTo(ChronoUnit.SECONDS),
+                    name));
+      }
       result.failures().forEach(failure -> report.accept("  not restored: " + failure));
       isComplete &= result.failures().isEmpty();
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.migrate.Throttle;
 import ninebark.deploy.s3.S3Client;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.s3.replication.Bandwidth;
@@ -156,6 +157,7 @@ class BucketReplicaTest {
               bucket,
               target,
               new ReplicationDocument(List.of(rule)),
+              _ -> Headers.EMPTY,
               store,
               store,
               new DataCipher(new byte[32]),

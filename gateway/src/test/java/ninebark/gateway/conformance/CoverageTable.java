@@ -76,7 +76,7 @@ final class CoverageTable {
                 new BucketLogs(_ -> {}),
                 new Destinations(Map.of(), unused(StoredDestinations.class)),
                 new ChangeWatches(index),
-                new ReplicationTargets(index, new SecretBox(new byte[32])),
+                new ReplicationTargets(index, new SecretBox(new byte[32]), arn -> arn),
                 unused(Counter.class),
                 Limits.DEFAULT,
                 List.of(),

@@ -164,7 +164,8 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
         : checkCustomerKey(request, CUSTOMER, ofUpload, PART_NEEDS_KEY).orElse(STORE);
   }
 
-  private static Optional<String> kmsKey(List<Header> stored) {
+  /** Returns the ARN of the KMS key among the headers of a stored object. */
+  public static Optional<String> kmsKey(List<Header> stored) {
     return stored.stream()
         .filter(header -> header.name().equals(KMS_KEY))
         .map(Header::value)
@@ -173,11 +174,17 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
 
   /** Returns the headers that give a new object the key of a stored one, whatever the default. */
   public static Headers toRequest(List<Header> stored) {
-    var headers = Headers.builder();
-    addStoredTo(headers, stored);
-    var all = headers.build();
     // Only its client could name a customer key.
-    return all.has(ALGORITHM) ? all : Headers.EMPTY;
+    var other =
+        attributes(stored).isEmpty()
+            ? Headers.builder().add(ALGORITHM, AES256).build()
+            : Headers.EMPTY;
+    return kmsKey(stored).map(ObjectEncryption::withKmsKey).orElse(other);
+  }
+
+  /** Returns the headers that ask for a KMS key. */
+  public static Headers withKmsKey(String key) {
+    return Headers.builder().add(ALGORITHM, KMS).add(KMS_KEY, key).build();
   }
 
   /** Returns the encryption attributes among the headers of a stored object. */

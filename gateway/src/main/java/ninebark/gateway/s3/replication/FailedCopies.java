@@ -25,9 +25,13 @@ public record FailedCopies(Index index, BucketId bucket, String arn) {
     report(version, Optional.of(failure));
   }
 
+  public static boolean isMarked(ObjectInfo version) {
+    return version.headers().contains(Header.NOT_REPLICATED);
+  }
+
   /** Removes the mark of a version that could be copied now. */
   public void remove(ObjectInfo version) throws IOException {
-    if (version.headers().contains(Header.NOT_REPLICATED)) {
+    if (isMarked(version)) {
       report(version, Optional.empty());
     }
   }

@@ -7,18 +7,22 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.replication.ReplicationTarget.Form;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 
@@ -34,6 +38,7 @@ public final class ReplicationTargets {
 
   private final Index index;
   private final SecretBox secrets;
+  private final UnaryOperator<String> kmsKeyNames;
   private volatile Test test = (_, target) -> target;
   private volatile CopyProgress progress = new CopyProgress(Instant.EPOCH, List::of);
 
@@ -49,8 +54,10 @@ public final class ReplicationTargets {
 
   /**
    * @param secrets encrypts the access keys
+   * @param kmsKeyNames returns the name of a KMS key in other stores
    */
-  public ReplicationTargets(Index index, SecretBox secrets) {
+  public ReplicationTargets(Index index, SecretBox secrets, UnaryOperator<String> kmsKeyNames) {
+    this.kmsKeyNames = kmsKeyNames;
     this.index = index;
     this.secrets = secrets;
   }
@@ -66,6 +73,14 @@ public final class ReplicationTargets {
   /** Returns the copies that this process has made. */
   public CopyProgress progress() {
     return progress;
+  }
+
+  /** Returns the headers that give a copy the KMS key of an object; none if it has none. */
+  public Headers encryptionOf(ObjectInfo object) {
+    return ObjectEncryption.kmsKey(object.headers())
+        .map(kmsKeyNames)
+        .map(ObjectEncryption::withKmsKey)
+        .orElse(Headers.EMPTY);
   }
 
   /** Returns the targets of a bucket. */

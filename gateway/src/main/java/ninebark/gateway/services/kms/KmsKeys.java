@@ -70,6 +70,16 @@ public final class KmsKeys implements ObjectKeys {
     return authorized(request, arn, "kms:Decrypt");
   }
 
+  /** Returns the name of a key in other stores, each of which has a default key of its own. */
+  public String nameElsewhere(String arn) {
+    boolean isDefault =
+        KeyName.parse(arn, "")
+            .flatMap(name -> identities.key(name.account(), name.idOrAlias()))
+            .filter(key -> key.managed)
+            .isPresent();
+    return isDefault ? S3_ALIAS : arn;
+  }
+
   private ObjectKey authorized(S3Request request, String requested, String action)
       throws IOException {
     if (request.principal() instanceof Principal.Anonymous) {
