@@ -299,6 +299,58 @@ class ReplicationTest {
   }
 
   @Test
+  void locks_of_the_other_site_stay_unless_a_user_with_the_right_ends_them() throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
+    replicate(first, "start", "--to", toSecond.address().toString());
+    put(here, "key", "text");
+    put(here, "held", "text");
+    awaitEqual();
+    var year = Instant.now().plus(365, ChronoUnit.DAYS).truncatedTo(ChronoUnit.SECONDS);
+    retain(there, Optional.of(year));
+    for (var key : List.of("key", "held")) {
+      there.putObjectLegalHold(r -> r.bucket(BUCKET).key(key).legalHold(h -> h.status("ON")));
+    }
+
+    here.putObjectRetention(
+        r ->
+            r.bucket(BUCKET)
+                .key("key")
+                .retention(
+                    l -> l.mode("GOVERNANCE").retainUntilDate(Instant.now().plusSeconds(3_600))));
+    var held = head(here, "held").versionId();
+    here.deleteObject(r -> r.bucket(BUCKET).key("held").versionId(held));
+    put(here, "key", "later");
+    Await.await(TIMEOUT, () -> versions(there).size() == 3);
+    replicate(first, "start", "--to", toSecond.address().toString());
+    put(here, "after the comparison", "text");
+    Await.await(TIMEOUT, () -> versions(there).size() == 4);
+
+    var id = there.listObjectVersions(r -> r.bucket(BUCKET).prefix("key")).versions().getLast();
+    var locked = there.headObject(r -> r.bucket(BUCKET).key("key").versionId(id.versionId()));
+    assertThat(locked.objectLockRetainUntilDate()).isEqualTo(year);
+    assertThat(locked.objectLockLegalHoldStatusAsString()).isEqualTo("ON");
+  }
+
+  @Test
+  void what_the_other_site_has_under_the_same_name_stays_its_own() throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET));
+    there.createBucket(r -> r.bucket(BUCKET));
+    put(there, "key", "of the second site");
+    put(here, "key", "of the first site");
+    there.createBucket(r -> r.bucket("taken"));
+    try (var app = first.otherClient()) {
+      app.createBucket(r -> r.bucket("taken"));
+    }
+
+    assertThat(run(first, "start", "--to", toSecond.address().toString()))
+        .containsPattern("taken.*belongs to another account");
+
+    Await.await(TIMEOUT, () -> head(here, "key").replicationStatus() == ReplicationStatus.FAILED);
+    assertThat(there.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
+        .isEqualTo("of the second site");
+  }
+
+  @Test
   void an_object_that_the_other_site_refuses_does_not_stop_the_others() throws Exception {
     here.createBucket(r -> r.bucket(BUCKET));
     put(here, "first", "text");
@@ -318,7 +370,12 @@ class ReplicationTest {
     put(here, "later", "text");
     Await.await(TIMEOUT, () -> versions(there).size() == 2);
 
+    replicate(first, "start", "--to", toSecond.address().toString());
+    put(here, "after a comparison", "text");
+    Await.await(TIMEOUT, () -> versions(there).size() == 3);
+
     there.deleteBucketPolicy(r -> r.bucket(BUCKET));
+    replicate(first, "start", "--to", toSecond.address().toString());
     awaitEqual();
     Await.await(
         TIMEOUT, () -> head(here, "refused").replicationStatus() == ReplicationStatus.COMPLETED);

@@ -58,11 +58,12 @@ record Handlers(
   /**
    * Returns the handler that reads a bucket as it was at a moment.
    *
+   * @param prefix the key of the request, or the prefix of its listing
    * @param now the current time
    */
-  Operation ofPast(S3Operation operation, Bucket bucket, Instant moment, Instant now)
+  Operation ofPast(S3Operation operation, Bucket bucket, String prefix, Instant moment, Instant now)
       throws IOException {
-    var past = backend.with(PastIndex.of(backend, bucket, moment, now));
+    var past = backend.with(PastIndex.of(backend, bucket, prefix, moment, now));
     return new Operations(past, Optional.empty()).of(operation).orElseThrow();
   }
 
@@ -102,7 +103,7 @@ record Handlers(
           case COPY_OBJECT, RESTORE_VERSIONS -> Change.Kind.COPY;
           default -> Change.Kind.PUT;
         },
-        request.headers().has(ReplicaHeader.NAME));
+        ReplicaHeader.isFromSite(request.headers()));
   }
 
   private boolean mayLearn(S3Request request, S3Exception refused) throws IOException {

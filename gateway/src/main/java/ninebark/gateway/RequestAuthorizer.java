@@ -115,11 +115,18 @@ record RequestAuthorizer(
     if (named.isEmpty()) {
       return sender;
     }
-    var owner = bucket.map(each -> each.owner().value()).orElse(named.get());
     // Members of other accounts have no rights outside theirs, so they act for themselves.
     if (!(sender instanceof Principal.Authenticated authenticated)
-        || !identities.ownsStore(sender.account())
-        || sender.account().isNamed(owner)) {
+        || !identities.ownsStore(sender.account())) {
+      return sender;
+    }
+    if (bucket.filter(each -> !each.owner().isNamed(named.get())).isPresent()
+        && identities.accounts().named(named.get()).isPresent()) {
+      // One account may have given its bucket a name that another one has in this store.
+      throw S3Error.ACCESS_DENIED.because("The bucket belongs to another account in this store");
+    }
+    var owner = bucket.map(each -> each.owner().value()).orElse(named.get());
+    if (sender.account().isNamed(owner)) {
       return sender;
     }
     AdminAuthorizer.requireRight(

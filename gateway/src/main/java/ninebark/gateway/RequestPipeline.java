@@ -347,7 +347,12 @@ final class RequestPipeline implements HttpService {
     }
     var handler =
         address.moment().isPresent() && bucket.isPresent()
-            ? handlers.ofPast(operation, bucket.get(), address.moment().get(), now)
+            ? handlers.ofPast(
+                operation,
+                bucket.get(),
+                address.key().or(() -> query.first("prefix")).orElse(""),
+                address.moment().get(),
+                now)
             : handlers.of(operation, bucket, headers);
     UnsupportedHeaders.refuse(operation, headers);
     bucket.ifPresent(each -> MigrationHeader.check(operation, each, headers));

@@ -77,7 +77,10 @@ public record Change(
 
     record Archived(AccessTier tier) implements Detail {}
 
-    record Retained(Optional<Retention> retention) implements Detail {}
+    /**
+     * @param mayShorten true if the request had the right to bypass a governance retention
+     */
+    record Retained(Optional<Retention> retention, boolean mayShorten) implements Detail {}
 
     /**
      * @param rule id of the replication rule

@@ -171,11 +171,18 @@ public sealed interface Command<R extends Reply> {
    * and adds those that are due.
    *
    * @param partition number of the partition with the feed
+   * @param hasExisting true if these consumers have just received everything that exists. Nothing
+   *     else ends the position {@link ChangeFeed#NOTHING}, which may be newer than this command
    */
-  record SaveReceived(long partition, BucketId bucket, Map<String, Long> received)
+  record SaveReceived(
+      long partition, BucketId bucket, Map<String, Long> received, boolean hasExisting)
       implements Settings<Reply.Done> {
     public SaveReceived {
       received = Map.copyOf(received);
+    }
+
+    public SaveReceived(long partition, BucketId bucket, Map<String, Long> received) {
+      this(partition, bucket, received, false);
     }
   }
 

@@ -22,6 +22,9 @@ public record DocumentName(String kind, String id) {
   /** Name of the document that says who is notified of changes of a bucket's objects. */
   public static final DocumentName NOTIFICATION = of("notification");
 
+  /** Present while versions can only be deleted with a code of an MFA device. */
+  public static final DocumentName MFA_DELETE = of("mfa-delete");
+
   /** Name of the document that says to which other buckets a bucket's objects are copied. */
   public static final DocumentName REPLICATION = of("replication");
 

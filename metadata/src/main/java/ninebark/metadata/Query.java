@@ -452,6 +452,12 @@ public sealed interface Query<R> {
 
   record ReadGcWatermark() implements Query<Long> {}
 
+  /** Returns the GC watermark that all partitions have reached: none accepts an older stripe. */
+  record ReadLowestGcWatermark() implements Query<Long> {}
+
+  /** Counts the partitions that still have rows of others after a split. */
+  record CountUntrimmedPartitions() implements Query<Long> {}
+
   /** Lists renames to other partitions that began before this moment and are not finished. */
   record ListTransfers(long beforeMillis) implements Query<List<Transfer>> {}
 

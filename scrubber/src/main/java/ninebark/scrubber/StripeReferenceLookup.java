@@ -18,7 +18,7 @@ record StripeReferenceLookup(Index index) implements Function<StripeKey, StripeR
   public StripeReferenceState apply(StripeKey stripe) {
     try {
       // The GC watermark first: no later commit can reference a stripe that is older than it.
-      long gcWatermark = index.query(new Query.ReadGcWatermark());
+      long gcWatermark = index.query(new Query.ReadLowestGcWatermark());
       if (!index.query(new Query.FindKnownStripes(List.of(stripe.stripe()))).isEmpty()) {
         return StripeReferenceState.REFERENCED;
       }

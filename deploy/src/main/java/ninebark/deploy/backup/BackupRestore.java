@@ -187,7 +187,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
       var path = S3Client.path(bucket.name(), key);
       try {
         var history = new ArrayList<KeptVersion>();
-        boolean isOwn = false;
+        boolean hasCopies = false;
         for (var copy : copies.reversed()) {
           if (copy.isMarker()) {
             history.add(new KeptVersion(copy, copy, Optional.empty()));
@@ -199,11 +199,11 @@ public record BackupRestore(BackupFolder from, S3Client to) {
             if (found.isEmpty()) {
               put(path, kept.original(), kept, head);
             }
-            isOwn |= found.filter(here -> !isCopy(here)).isPresent();
+            hasCopies |= found.map(Restored::isCopy).orElse(true);
           }
         }
-        // If the store never lost the key, it knows better which version is current.
-        if (!isOwn) {
+        // If the store has lost nothing of the key, it knows better which version is current.
+        if (hasCopies) {
           addAll(path, history);
         }
       } catch (S3Client.RefusedException refused) {
@@ -234,7 +234,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     private boolean addMarker(String path, ListedVersion marker)
         throws IOException, InterruptedException {
       try {
-        var headers = ReplicaHeader.VALUE.and(VersionCopier.identity(marker));
+        var headers = ReplicaHeader.RESTORED.and(VersionCopier.identity(marker));
         var _ = owner.send("DELETE", path, headers, BodyHandlers.discarding());
         return true;
       } catch (S3Client.RefusedException refused) {
@@ -259,7 +259,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
         String path, ListedVersion version, KeptVersion kept, S3Client.Response<?> head)
         throws IOException, InterruptedException {
       var attributes = VersionCopier.attributes(from.store(), source, kept.copy(), head).build();
-      new ObjectUpload(owner, ReplicaHeader.VALUE)
+      new ObjectUpload(owner, ReplicaHeader.RESTORED)
           .put(
               path,
               KeptVersion.restored(attributes, Instant.now()),

@@ -166,13 +166,41 @@ public final class BucketBackup implements Consumer {
   private long copyAll(List<ListedVersion> versions) throws IOException, InterruptedException {
     long copied = 0;
     var key = new ObjectKey(versions.getFirst().key());
+    // Behind a delete marker, single copies do not find what the backup has.
+    var known = hasVersions && versions.getFirst().isMarker() ? newestCopy(key) : Instant.MIN;
     for (var version : versions.reversed()) {
-      if (!version.isMarker() && copy(key, VersionId.parse(version.id()).orElseThrow())) {
+      if (!version.isMarker()
+          && version.lastModified().isAfter(known)
+          && copy(key, VersionId.parse(version.id()).orElseThrow())) {
         copied++;
       }
     }
     boolean _ = update(key) || updateTags(key);
     return copied;
+  }
+
+  /** Returns the original time of the last copy of a key, also if it is marked as deleted. */
+  private Instant newestCopy(ObjectKey key) throws IOException, InterruptedException {
+    var last = copies(key).stream().findFirst();
+    return last.isEmpty() ? Instant.MIN : describe(key, last.get()).original().lastModified();
+  }
+
+  /** Returns the versions of a key in the backup without delete markers, newest first. */
+  private List<ListedVersion> copies(ObjectKey key) throws IOException, InterruptedException {
+    var name = form.prefix() + key.value();
+    return new KeyListing(folder.store(), folder.bucket(), name, true)
+        .nextKey().stream().filter(copy -> !copy.isMarker() && copy.key().equals(name)).toList();
+  }
+
+  private KeptVersion describe(ObjectKey key, ListedVersion copy)
+      throws IOException, InterruptedException {
+    return KeptVersion.of(
+        copy,
+        folder.store().send("HEAD", path(key, copy), Headers.EMPTY, BodyHandlers.discarding()));
+  }
+
+  private String path(ObjectKey key, ListedVersion copy) {
+    return path(key) + "?versionId=" + PercentCoding.encode(copy.id());
   }
 
   private Optional<ObjectInfo> newest(ObjectKey key) throws IOException {
@@ -250,17 +278,13 @@ public final class BucketBackup implements Consumer {
       return false;
     }
     boolean isDeleted = false;
-    var copies =
-        new KeyListing(folder.store(), folder.bucket(), form.prefix() + key.value(), true)
-            .nextKey();
-    for (var copy : copies) {
-      if (!copy.isMarker() && copy.key().equals(form.prefix() + key.value())) {
-        var target = path(key) + "?versionId=" + PercentCoding.encode(copy.id());
-        var head = folder.store().send("HEAD", target, Headers.EMPTY, BodyHandlers.discarding());
-        if (KeptVersion.of(copy, head).original().id().equals(id.text())) {
-          var _ = folder.store().send("DELETE", target, Headers.EMPTY, BodyHandlers.discarding());
-          isDeleted = true;
-        }
+    for (var copy : copies(key)) {
+      if (describe(key, copy).original().id().equals(id.text())) {
+        var _ =
+            folder
+                .store()
+                .send("DELETE", path(key, copy), Headers.EMPTY, BodyHandlers.discarding());
+        isDeleted = true;
       }
     }
     return isDeleted;

@@ -13,12 +13,15 @@ import ninebark.deploy.s3.ListedVersion;
  * @param refused versions that it lacks and cannot take, because it has a newer one
  * @param extra versions that only the new store has
  * @param changed versions of the old store that have another ETag, size or time in the new one
+ * @param replacing a missing or refused version without an id, if the new store has another such
+ *     one
  */
 public record KeyComparison(
     List<ListedVersion> missing,
     List<ListedVersion> refused,
     List<ListedVersion> extra,
-    List<ListedVersion> changed) {
+    List<ListedVersion> changed,
+    List<ListedVersion> replacing) {
   /**
    * Compares the versions of one key.
    *
@@ -31,11 +34,15 @@ public record KeyComparison(
     var missing = new ArrayList<ListedVersion>();
     var refused = new ArrayList<ListedVersion>();
     var changed = new ArrayList<ListedVersion>();
+    var replacing = new ArrayList<ListedVersion>();
     var newest = to.isEmpty() ? Optional.<ListedVersion>empty() : Optional.of(to.getFirst());
     for (var version : from.reversed()) {
       var same = Optional.ofNullable(existing.remove(version.id()));
       if (same.filter(version::isSame).isPresent()) {
         continue;
+      }
+      if (same.isPresent() && version.id().equals(ListedVersion.NO_ID)) {
+        replacing.add(version);
       }
       // A version without an id can be replaced, one with an id cannot.
       if (same.isPresent() && !version.id().equals(ListedVersion.NO_ID)) {
@@ -47,7 +54,7 @@ public record KeyComparison(
         missing.add(version);
       }
     }
-    return new KeyComparison(missing, refused, List.copyOf(existing.values()), changed);
+    return new KeyComparison(missing, refused, List.copyOf(existing.values()), changed, replacing);
   }
 
   /**
@@ -64,7 +71,11 @@ public record KeyComparison(
             && !from.getFirst().isSame(to.getFirst())
             && from.getFirst().lastModified().isAfter(to.getFirst().lastModified());
     return new KeyComparison(
-        to.isEmpty() ? from : List.of(), List.of(), List.of(), isChanged ? from : List.of());
+        to.isEmpty() ? from : List.of(),
+        List.of(),
+        List.of(),
+        isChanged ? from : List.of(),
+        List.of());
   }
 
   boolean isEqual() {

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +41,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
@@ -69,8 +69,10 @@ final class BucketReplica implements Consumer {
   private static final int COPY_KIB = 64 + 4 * (VersionCopier.MAX_BUFFERED_BYTES >> 10);
 
   private static final String STANDARD = "STANDARD";
+  private static final int BAD_REQUEST = 400;
   private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
+  private static final int METHOD_NOT_ALLOWED = 405;
   private static final int PRECONDITION_FAILED = 412;
 
   private static final Headers OVERRIDING_LOCKS =
@@ -79,9 +81,6 @@ final class BucketReplica implements Consumer {
 
   /** The other store has the version already. */
   private static final String IS_THERE = "ConditionalRequestConflict";
-
-  /** Errors by which a store that works refuses one object. */
-  private static final Set<Integer> REFUSALS = Set.of(400, FORBIDDEN);
 
   private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
 
@@ -177,22 +176,31 @@ final class BucketReplica implements Consumer {
     try {
       return copyChanges(changes);
     } catch (S3Client.RefusedException refused) {
-      boolean concernsObjects =
-          refused.isOf(other)
-              && REFUSALS.contains(refused.status())
-              && (changes.size() > 1 || markFailed(changes.getFirst(), refused.reason()));
+      if (!concernsObject(refused)) {
+        throw refused;
+      }
+      if (changes.size() == 1) {
+        markFailed(
+            new VersionName(changes.getFirst().key(), changes.getFirst().version()),
+            refused.reason());
+      }
       // It is sent again, but other keys do not wait for it.
-      throw concernsObjects ? new RefusedException(refused.getMessage()) : refused;
+      throw new RefusedException(refused.getMessage());
     }
   }
 
-  /** Gives a version the status FAILED until it is copied. Returns false if it does not exist. */
-  private boolean markFailed(Change change, String reason) throws IOException {
-    var found = find(new VersionName(change.key(), change.version())).hit();
+  /** Returns true if the other store works and knows the access key, but refuses one request. */
+  private boolean concernsObject(S3Client.RefusedException refused) {
+    return refused.isOf(other)
+        && (refused.code().equals("AccessDenied") || refused.status() == BAD_REQUEST);
+  }
+
+  /** Gives a version the status FAILED until it is copied. */
+  private void markFailed(VersionName version, String reason) throws IOException {
+    var found = find(version).hit();
     if (found.isPresent() && !FailedCopies.isMarked(found.get())) {
-      failed.add(found.get(), rules.ruleFor(arn, change.key().value(), found.get().tags()), reason);
+      report(version, reason);
     }
-    return found.isPresent();
   }
 
   private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
@@ -360,12 +368,7 @@ final class BucketReplica implements Consumer {
   @Override
   public void miss(List<Gap> gaps) throws IOException, InterruptedException {
     LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
-    boolean hasAcls =
-        index
-            .query(new Query.ReadDocument(bucket.id(), ObjectOwnership.KIND.name()))
-            .map(ObjectOwnership.KIND.parser())
-            .orElse(ObjectOwnership.OBJECT_WRITER)
-            .allowsAcls();
+    boolean hasAcls = hasAcls();
     var copied = new AtomicLong();
     try (var keys = new ParallelKeys(parallelCount)) {
       var differences = new Differences(own, other, source);
@@ -376,14 +379,18 @@ final class BucketReplica implements Consumer {
         var missing = new LinkedHashSet<>(result.refused());
         missing.addAll(result.missing());
         for (var version : missing) {
-          if (version.bytes() > Limits.INLINE_BYTES) {
-            keys.start(() -> copied.addAndGet(copy(version(version)) ? 1 : 0));
+          if (result.replacing().contains(version) && isOtherObject(version)) {
+            report(
+                version(version),
+                "the other store has another object of this name without a version id");
+          } else if (version.bytes() > Limits.INLINE_BYTES) {
+            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)))));
           } else {
             together.add(version(version));
           }
           if (together.size() == ReplicaArchive.MAX_VERSIONS) {
             var full = List.copyOf(together);
-            keys.start(() -> copied.addAndGet(copyTogether(full)));
+            keys.start(() -> copied.addAndGet(copyMissing(full)));
             together.clear();
           }
         }
@@ -392,11 +399,61 @@ final class BucketReplica implements Consumer {
           keys.start(() -> updateAll(known, hasAcls));
         }
       }
-      keys.start(() -> copied.addAndGet(copyTogether(together)));
+      keys.start(() -> copied.addAndGet(copyMissing(together)));
       keys.finish();
     }
     LOG.info(
         "replication of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
+  }
+
+  private boolean hasAcls() throws IOException {
+    return index
+        .query(new Query.ReadDocument(bucket.id(), ObjectOwnership.KIND.name()))
+        .map(ObjectOwnership.KIND.parser())
+        .orElse(ObjectOwnership.OBJECT_WRITER)
+        .allowsAcls();
+  }
+
+  /** Returns true if a version would replace an object that was written at the other site. */
+  private boolean isOtherObject(ListedVersion version) throws IOException, InterruptedException {
+    try {
+      var there = head(version);
+      return there
+              .header(ReplicationStatus.HEADER)
+              .filter(ReplicationStatus.REPLICA::equals)
+              .isEmpty()
+          && !there.header("etag").equals(Optional.of("\"" + version.etag() + "\""));
+    } catch (S3Client.RefusedException refused) {
+      // A delete marker is nothing to lose.
+      return refused.status() != NOT_FOUND && refused.status() != METHOD_NOT_ALLOWED;
+    }
+  }
+
+  private S3Client.Response<?> head(ListedVersion version)
+      throws IOException, InterruptedException {
+    return other.send(
+        "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
+  }
+
+  /** Copies versions that a comparison has found. One that is refused must not end it. */
+  private int copyMissing(List<VersionName> versions) throws IOException, InterruptedException {
+    try {
+      return copyTogether(versions);
+    } catch (S3Client.RefusedException refused) {
+      // A missing key is about to arrive.
+      if (!concernsObject(refused) || refused.code().equals(KMS_KEY_MISSING)) {
+        throw refused;
+      }
+      if (versions.size() == 1) {
+        report(versions.getFirst(), refused.reason());
+        return 0;
+      }
+      int copied = 0;
+      for (var version : versions) {
+        copied += copyMissing(List.of(version));
+      }
+      return copied;
+    }
   }
 
   /**
@@ -407,33 +464,39 @@ final class BucketReplica implements Consumer {
   private void updateAll(List<ListedVersion> versions, boolean hasAcls)
       throws IOException, InterruptedException {
     for (var version : versions) {
-      if (version.isMarker()) {
-        continue;
-      }
       var found = find(version(version)).hit();
-      if (found.isEmpty() || rules.ruleFor(arn, version.key(), found.get().tags()).isEmpty()) {
-        continue;
-      }
-      var info = found.get();
-      var there =
-          other.send(
-              "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
-      if (!info.tags().isEmpty() || there.header("x-amz-tagging-count").isPresent()) {
-        put(info, "tagging=", TagSet.document(info.tags()));
-      }
-      if (hasAcls && !acl(info).equals(aclThere(version))) {
-        setAcl(info);
-      }
-      boolean isHeld =
-          there.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isPresent();
-      if (isHeld != info.lock().legalHold()) {
-        setLegalHold(info);
-      }
-      // A comparison does not know which is newer, so it shortens no retention.
-      if (isLonger(info, there)) {
-        setRetention(info);
+      if (found.isPresent() && rules.ruleFor(arn, version.key(), found.get().tags()).isPresent()) {
+        try {
+          updateAll(found.get(), hasAcls);
+        } catch (S3Client.RefusedException refused) {
+          if (!concernsObject(refused)) {
+            throw refused;
+          }
+          report(version(version), refused.reason());
+        }
       }
     }
+  }
+
+  /** It is not known which site has the newer lock, so none is weakened. */
+  private void updateAll(ObjectInfo info, boolean hasAcls)
+      throws IOException, InterruptedException {
+    var version = ListedVersion.of(info);
+    var there = head(version);
+    if (!info.tags().isEmpty() || there.header("x-amz-tagging-count").isPresent()) {
+      put(info, "tagging=", TagSet.document(info.tags()));
+    }
+    if (hasAcls && !acl(info).equals(aclThere(version))) {
+      setAcl(info);
+    }
+    if (info.lock().legalHold()
+        && there.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isEmpty()) {
+      setLegalHold(info);
+    }
+    if (isStronger(info, there)) {
+      setRetention(info, false);
+    }
+    var _ = succeed(info);
   }
 
   private Query.Lookup<ObjectInfo> find(VersionName version) throws IOException {
@@ -464,6 +527,9 @@ final class BucketReplica implements Consumer {
 
   /** Removes the mark of a version that could not be copied before. */
   private boolean succeed(ObjectInfo info) throws IOException {
+    if (FailedCopies.isMarked(info) && count.refused().sum() > 0) {
+      count.refused().decrement();
+    }
     failed.remove(info);
     return true;
   }
@@ -515,13 +581,7 @@ final class BucketReplica implements Consumer {
       boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
       if (!isReplaced) {
         // Archived, or encrypted with a key that only the client has. It must not stop the others.
-        LOG.warn(
-            "replication of bucket {} to {}: {} cannot be read, so it is not copied: {}",
-            bucket.name(),
-            arn,
-            version,
-            refused.reason());
-        report(version, refused.reason());
+        report(version(version), refused.reason());
       }
       return false;
     }
@@ -538,10 +598,18 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  private void report(ListedVersion version, String reason) throws IOException {
-    var refused = find(version(version)).hit();
+  /** Gives up a version. */
+  private void report(VersionName version, String reason) throws IOException {
+    LOG.warn(
+        "replication of bucket {} to {}: version {} of '{}' is not copied: {}",
+        bucket.name(),
+        arn,
+        version.id().text(),
+        version.key(),
+        reason);
+    var refused = find(version).hit();
     if (refused.isPresent()) {
-      var rule = rules.ruleFor(arn, version.key(), refused.get().tags());
+      var rule = rules.ruleFor(arn, version.key().value(), refused.get().tags());
       failed.add(refused.get(), rule, reason);
     }
     count.refused().increment();
@@ -557,6 +625,11 @@ final class BucketReplica implements Consumer {
     } catch (S3Client.RefusedException refused) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
+      }
+      if (bucket.documents().contains(DocumentName.MFA_DELETE)) {
+        // The other bucket has that setting too, and no store has a code.
+        report(new VersionName(key, id), "its deletion needs a code of an MFA device");
+        return false;
       }
       // It was locked, which a user with the right to do so has overridden here.
       var _ = other.send("DELETE", target, OVERRIDING_LOCKS, BodyHandlers.discarding());
@@ -575,14 +648,14 @@ final class BucketReplica implements Consumer {
     }
     var info = found.get();
     try {
-      update(change.kind(), info);
+      update(change, info);
       // If both sites have sent a change at the same time, each has that of the other one now.
       for (var now = find(version).hit();
           now.isPresent() && !now.get().equals(info);
           now = find(version).hit()) {
         Thread.sleep(ThreadLocalRandom.current().nextLong(MAX_CONFLICT_PAUSE_MILLIS));
         info = find(version).hit().orElse(now.get());
-        update(change.kind(), info);
+        update(change, info);
       }
     } catch (S3Client.RefusedException refused) {
       if (refused.status() != NOT_FOUND) {
@@ -590,14 +663,21 @@ final class BucketReplica implements Consumer {
       }
       return send(info) && succeed(info);
     }
-    return succeed(info);
+    if (FailedCopies.isMarked(info)) {
+      // Another change of it may have been refused.
+      updateAll(info, hasAcls());
+    }
+    return true;
   }
 
-  private void update(Change.Kind kind, ObjectInfo info) throws IOException, InterruptedException {
-    switch (kind) {
+  private void update(Change change, ObjectInfo info) throws IOException, InterruptedException {
+    switch (change.kind()) {
       case PUT_TAGS, DELETE_TAGS -> put(info, "tagging=", TagSet.document(info.tags()));
       case PUT_ACL -> setAcl(info);
-      case PUT_RETENTION -> setRetention(info);
+      case PUT_RETENTION ->
+          setRetention(
+              info,
+              change.detail().orElseThrow() instanceof Change.Detail.Retained(_, var may) && may);
       default -> setLegalHold(info);
     }
   }
@@ -620,14 +700,36 @@ final class BucketReplica implements Consumer {
     return info.lock().retention().filter(each -> each.until().isAfter(Instant.now()));
   }
 
-  /** Returns true if a version is retained for longer than its copy. */
-  private static boolean isLonger(ObjectInfo info, S3Client.Response<?> copy) {
-    var until =
-        copy.header("x-amz-object-lock-retain-until-date").map(Instant::parse).orElse(Instant.MIN);
-    return activeRetention(info).filter(each -> each.until().isAfter(until)).isPresent();
+  private static Instant retainedUntil(S3Client.Response<?> copy) {
+    return copy.header("x-amz-object-lock-retain-until-date")
+        .map(Instant::parse)
+        .orElse(Instant.MIN);
   }
 
-  private void setRetention(ObjectInfo info) throws IOException, InterruptedException {
+  private static boolean isCompliance(S3Client.Response<?> copy) {
+    return copy.header("x-amz-object-lock-mode").filter("COMPLIANCE"::equals).isPresent();
+  }
+
+  /**
+   * Returns true if a version is retained for longer than its copy, or as long and more strictly.
+   */
+  private static boolean isStronger(ObjectInfo info, S3Client.Response<?> copy) {
+    var until = retainedUntil(copy);
+    return activeRetention(info)
+        .filter(
+            each ->
+                each.until().isAfter(until)
+                    || (each.until().equals(until)
+                        && each.mode() == Retention.Mode.COMPLIANCE
+                        && !isCompliance(copy)))
+        .isPresent();
+  }
+
+  /**
+   * @param mayShorten true if a user with the right to do so has changed it
+   */
+  private void setRetention(ObjectInfo info, boolean mayShorten)
+      throws IOException, InterruptedException {
     var xml = XmlWriter.document("Retention", 256);
     activeRetention(info)
         .ifPresent(
@@ -643,13 +745,10 @@ final class BucketReplica implements Consumer {
       if (refused.status() != FORBIDDEN) {
         throw refused;
       }
-      var there =
-          other.send(
-              "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
-      // Nobody can shorten one of that mode. A user with the right to do so has shortened others.
-      if (there.header("x-amz-object-lock-mode").filter("COMPLIANCE"::equals).isEmpty()) {
+      var there = head(version);
+      if (!isCompliance(there) && (mayShorten || isStronger(info, there))) {
         var _ = other.send("PUT", target, OVERRIDING_LOCKS, document);
-      } else if (isLonger(info, there)) {
+      } else if (isStronger(info, there)) {
         throw refused;
       }
     }

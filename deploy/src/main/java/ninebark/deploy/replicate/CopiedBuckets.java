@@ -226,7 +226,7 @@ public final class CopiedBuckets implements AutoCloseable {
     for (var place : all.entrySet()) {
       if (!known.contains(place.getKey())) {
         try {
-          var _ = start(bucket, place.getValue().of(bucket.name().value()));
+          var _ = start(bucket, place.getValue().of(bucket.name().value()), false);
           LOG.info("bucket {}: is copied to {} too", bucket.name(), place.getKey());
         } catch (IOException | S3Exception refused) {
           LOG.warn(
@@ -240,6 +240,14 @@ public final class CopiedBuckets implements AutoCloseable {
 
   /** Copies a bucket, with what it contains already. */
   Started start(Bucket bucket, ReplicationTarget target) throws IOException {
+    return start(bucket, target, true);
+  }
+
+  /**
+   * @param isRequested true if an operator sees which settings stay different
+   */
+  private Started start(Bucket bucket, ReplicationTarget target, boolean isRequested)
+      throws IOException {
     var others = rules(bucket, rule -> !rule.equals(target.arn()));
     for (var other : targets.of(bucket.id())) {
       if (others.stream().anyMatch(rule -> destination(rule).equals(other.arn()))
@@ -252,7 +260,8 @@ public final class CopiedBuckets implements AutoCloseable {
     }
     var started =
         switch (target.form()) {
-          case Form.Replica() -> new Started(replication.createBucket(bucket, target), List.of());
+          case Form.Replica() ->
+              new Started(replication.createBucket(bucket, target, isRequested), List.of());
           case Form.Backup form -> {
             requireKey(form);
             yield new Started(List.of(), replication.prepareBackup(target, form));

@@ -412,16 +412,19 @@ public final class Replication implements Consumers {
    * Creates the bucket of a target with versioning, unless the other store has it, and copies its
    * settings.
    *
+   * @param allowsOwnSettings false to refuse a bucket there that has settings of its own: it may be
+   *     left from a deleted one, whose policy or lifecycle rules would apply to the new objects
    * @return a sentence about each setting that stays different there
    */
-  List<String> createBucket(Bucket bucket, ReplicationTarget target) throws IOException {
+  List<String> createBucket(Bucket bucket, ReplicationTarget target, boolean allowsOwnSettings)
+      throws IOException {
     var path = "/" + target.bucket();
     try (var client = client(target).actingFor(bucket.owner())) {
       boolean isNew = false;
       try {
         // Unlike HEAD, it has a response that says why it fails.
         var _ = client.document(path + "?versioning=");
-        requireOther(client, bucket);
+        requireOther(client, bucket, target.bucket());
       } catch (S3Client.RefusedException missing) {
         if (missing.status() != NOT_FOUND) {
           throw missing;
@@ -439,6 +442,14 @@ public final class Replication implements Consumers {
       }
       BucketCopier.enableVersioning(client, target.bucket());
       var merged = copiedSettings.copyAll(bucket, target, client);
+      if (!allowsOwnSettings
+          && !merged.later().isEmpty()
+          && !bucket.documents().contains(DocumentName.SHARED)) {
+        CopiedSettings.forget(index, bucket, target);
+        throw new IOException(
+            "the other site has a bucket of this name with settings of its own (%s): delete it, or accept them with 'ninebark replicate start'"
+                .formatted(String.join(", ", merged.later())));
+      }
       return Stream.concat(
               merged.refused().entrySet().stream()
                   .map(each -> each.getKey() + ": " + each.getValue()),
@@ -450,16 +461,19 @@ public final class Replication implements Consumers {
     }
   }
 
-  /** Refuses a bucket of the same name that is this bucket, by its exact time of creation. */
-  private static void requireOther(S3Client client, Bucket bucket)
+  /**
+   * Refuses a bucket of the same name that belongs to another account, or that is this bucket, by
+   * its exact time of creation.
+   */
+  private static void requireOther(S3Client client, Bucket bucket, String name)
       throws IOException, InterruptedException {
-    boolean isSame =
+    var found =
         client.document("/").all("Buckets").stream()
             .flatMap(list -> list.all("Bucket").stream())
-            .filter(each -> each.required("Name").equals(bucket.name().value()))
-            .anyMatch(
-                each -> Instant.parse(each.required("CreationDate")).equals(bucket.created()));
-    if (isSame) {
+            .filter(each -> each.required("Name").equals(name))
+            .findFirst()
+            .orElseThrow(() -> new IOException("it belongs to another account at the other site"));
+    if (Instant.parse(found.required("CreationDate")).equals(bucket.created())) {
       throw new IOException("%s is this store itself".formatted(client.endpoint().getAuthority()));
     }
   }

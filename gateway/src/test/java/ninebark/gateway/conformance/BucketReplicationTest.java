@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.protocol.archive.TarWriter;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.gateway.s3.replication.Bandwidth;
 import ninebark.gateway.s3.replication.ReplicationTarget;
@@ -132,6 +134,45 @@ class BucketReplicationTest {
     assertThat(http.get(BUCKET + "?versions").text()).contains("first", "second");
   }
 
+  @Test
+  void the_content_of_a_delete_marker_in_an_archive_is_never_stored() {
+    var tar = new TarWriter();
+    tar.add("page", Map.of(ReplicaArchive.DELETE_MARKER, "true"), new byte[20_000]);
+
+    var _ = http.send("PUT", BUCKET + "/archive", tar.finish(), ReplicaArchive.EXTRACT + ": true");
+
+    assertThat(http.head(BUCKET + "/page").status()).isEqualTo(404);
+  }
+
+  @Test
+  void a_copy_does_not_replace_a_locked_version_without_an_id() {
+    http.put(BUCKET + "/key", "locked");
+    http.put(BUCKET + "?versioning", ENABLED);
+    try (var s3 = store.sdk()) {
+      s3.putObjectLockConfiguration(
+          r -> r.bucket("copied").objectLockConfiguration(c -> c.objectLockEnabled("Enabled")));
+      s3.putObjectLegalHold(r -> r.bucket("copied").key("key").legalHold(h -> h.status("ON")));
+    }
+
+    var later = ImportHeaders.LAST_MODIFIED + ": 2126-12-24T18:30:00Z";
+    assertThat(http.put(BUCKET + "/key", "other", later, ReplicaHeader.NAME + ": true").status())
+        .isEqualTo(409);
+    assertThat(http.delete(BUCKET + "/key", later).status()).isEqualTo(409);
+
+    assertThat(http.get(BUCKET + "/key").text()).isEqualTo("locked");
+  }
+
+  @Test
+  void an_object_that_is_older_than_its_rule_has_no_status() throws InterruptedException {
+    http.put(BUCKET + "?versioning", ENABLED);
+    http.put(BUCKET + "/in/old", "text");
+    Thread.sleep(5);
+
+    http.put(TARGET, rules(arn, ""));
+
+    assertThat(http.head(BUCKET + "/in/old").header("x-amz-replication-status")).isEmpty();
+  }
+
   /** Sends delete markers of another store, which are always the same. */
   private String sendMarkers(ObjectKey... keys) {
     var archive = new ReplicaArchive();
@@ -198,6 +239,7 @@ class BucketReplicationTest {
     var changed = Instant.parse("2126-12-24T18:30:00Z");
     var sent =
         new SharedSettings.Settings(
+            TestStore.ROOT.value(),
             Map.of(
                 "notification",
                 new SharedSettings.Setting(changed, Optional.of(rules)),

@@ -366,13 +366,16 @@ class PastBucketTest {
     assertThat(
             root.put(
                     "/kept?lifecycle",
-                    "<LifecycleConfiguration><Rule><ID>r</ID><Prefix/><Status>Enabled</Status>"
+                    "<LifecycleConfiguration><Rule><ID>r</ID><Prefix>tmp/</Prefix><Status>Enabled</Status>"
                         + "<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays>"
                         + "</NoncurrentVersionExpiration></Rule></LifecycleConfiguration>")
                 .status())
         .isEqualTo(200);
     var month = new PastBucket("kept", Instant.now().minusSeconds(31L * 86_400)).text();
     assertThat(root.get("/" + month).text()).contains("delete them after 30 days");
+    assertThat(root.get("/" + month + "?prefix=photos%2F").status()).isEqualTo(200);
+    assertThat(root.post("/kept?prefix=photos%2F&restore-versions", restoreOf(month, "")).status())
+        .isEqualTo(200);
     var week = new PastBucket("kept", Instant.now().minusSeconds(7L * 86_400)).text();
     assertThat(root.get("/" + week).status()).isEqualTo(200);
   }

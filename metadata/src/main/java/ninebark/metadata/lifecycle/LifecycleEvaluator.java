@@ -113,9 +113,17 @@ public final class LifecycleEvaluator {
         .forEach(each -> noncurrentTransitions.add(new RuleAction<>(id, filter, each)));
   }
 
-  /** Returns how long at least versions stay that are no longer current; empty without a limit. */
-  public Optional<Duration> keepsVersions() {
+  /**
+   * Returns how long at least versions stay that are no longer current; empty without a limit.
+   *
+   * @param prefix of their keys
+   */
+  public Optional<Duration> keepsVersions(String prefix) {
     return noncurrentExpirations.stream()
+        .filter(
+            entry ->
+                entry.filter().prefix().startsWith(prefix)
+                    || prefix.startsWith(entry.filter().prefix()))
         .map(entry -> Duration.ofDays(entry.action().days()))
         .min(Duration::compareTo);
   }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -608,10 +609,13 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private final class Pending<R extends Reply> {
     private final List<Command<R>> commands;
     private final List<R> replies;
-    private LinkedHashMap<PartitionClient, List<Integer>> unsent = new LinkedHashMap<>();
+    private final LinkedHashMap<PartitionClient, List<Integer>> unsent = new LinkedHashMap<>();
 
     /** Attempts to get a larger share of a quota, by command. */
     private final Map<Integer, Integer> dealt = new HashMap<>();
+
+    /** The grants of shares that preceded the last request. */
+    private long knownGrants = quotas.grantCount();
 
     /** Commands for a bucket that does not exist. The partition says so in their own reply. */
     private final Set<Integer> withoutBucket = new HashSet<>();
@@ -667,8 +671,13 @@ public final class PartitionedIndex implements Index, AutoCloseable {
             send(number, from);
           }
           case Reply.ShareExceeded refused -> {
-            int attempt = dealt.merge(number, 1, Integer::sum);
-            var excess = quotas.deal(PartitionedIndex.this, from, refused, attempt);
+            var excess =
+                quotas.deal(
+                    PartitionedIndex.this,
+                    from,
+                    refused,
+                    knownGrants,
+                    () -> dealt.merge(number, 1, Integer::sum));
             if (excess.isPresent()) {
               replies.set(number, typed(new Reply.QuotaExceeded(excess.get())));
             } else {
@@ -702,17 +711,16 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     }
 
     List<R> finish() throws IOException {
-      while (!unsent.isEmpty()) {
-        var sending = unsent;
-        unsent = new LinkedHashMap<>();
-        for (var part : sending.entrySet()) {
-          var numbers = part.getValue();
-          var sent = new ArrayList<Command<R>>(numbers.size());
-          for (int number : numbers) {
-            sent.add(addressed(number, part.getKey()));
-          }
-          accept(part.getKey(), numbers, part.getKey().submitHere(sent));
+      for (var served = first; !unsent.isEmpty(); ) {
+        // One partition is served to the end. Another one would take its new share of a quota away.
+        served = unsent.containsKey(served) ? served : unsent.firstEntry().getKey();
+        var numbers = unsent.remove(served);
+        var sent = new ArrayList<Command<R>>(numbers.size());
+        for (int number : numbers) {
+          sent.add(addressed(number, served));
         }
+        knownGrants = quotas.grantCount();
+        accept(served, numbers, served.submitHere(sent));
       }
       return replies;
     }
@@ -952,6 +960,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.CountObjects count -> sum(askAll(count));
           case Query.MeasureUse measure -> sum(askAll(measure));
           case Query.CountGarbage count -> sum(askAll(count));
+          case Query.ReadLowestGcWatermark read -> Collections.min(askAll(read));
+          case Query.CountUntrimmedPartitions count -> askAll(count).stream().reduce(0L, Long::sum);
           case Query.MeasureAccount measure ->
               askAll(measure).stream()
                   .reduce((all, one) -> all.plus(one.use().objects(), one.use().bytes()))

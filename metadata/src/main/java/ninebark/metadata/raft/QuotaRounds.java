@@ -3,8 +3,11 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntSupplier;
 import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -21,27 +24,57 @@ final class QuotaRounds {
 
   private final ReentrantLock lock = new ReentrantLock();
 
+  /** The last share that this process has given each partition. Guarded by the lock. */
+  private final Map<PartitionClient, Grant> lastGrants = new WeakHashMap<>();
+
+  /** Written with the lock. */
+  private volatile long grantCount;
+
+  private record Grant(Quota.Holder holder, long number) {}
+
   /** A quota as all partitions must know it. */
   private record Limited(
       Quota.Holder holder, Quota quota, Command<?> update, List<PartitionClient> partitions) {}
 
+  /** Returns the number of grants so far. */
+  long grantCount() {
+    return grantCount;
+  }
+
   /**
-   * @param attempt number of this round for the same write, from 1
+   * @param knownGrants {@link #grantCount} when the write was sent
+   * @param attempts returns the number of this round for the same write, from 1
    * @return the excess, if all partitions together have no room for the write. Otherwise it must be
    *     sent again
    */
   Optional<Quota.Excess> deal(
-      PartitionedIndex index, PartitionClient needy, Reply.ShareExceeded refused, int attempt)
+      PartitionedIndex index,
+      PartitionClient needy,
+      Reply.ShareExceeded refused,
+      long knownGrants,
+      IntSupplier attempts)
       throws IOException {
-    if (attempt > MAX_ATTEMPTS) {
-      throw new IOException("other writes take all that is left of a quota; try again");
-    }
     lock.lock();
     try {
+      var last = lastGrants.get(needy);
+      if (last != null && last.number > knownGrants && last.holder.equals(refused.holder())) {
+        // The round of another write has served this one, too. More would leave others nothing.
+        return Optional.empty();
+      }
+      int attempt = attempts.getAsInt();
+      if (attempt > MAX_ATTEMPTS) {
+        throw new IOException("other writes take all that is left of a quota; try again");
+      }
       var limited = limited(index, refused.holder());
-      return limited.isEmpty()
-          ? Optional.empty()
-          : deal(limited.get(), needy, refused.more(), attempt == 1);
+      if (limited.isEmpty()) {
+        return Optional.empty();
+      }
+      var excess = deal(limited.get(), needy, refused.more(), attempt == 1);
+      if (excess.isEmpty()) {
+        lastGrants.put(needy, new Grant(refused.holder(), grantCount + 1));
+        grantCount = grantCount + 1;
+      }
+      return excess;
     } finally {
       lock.unlock();
     }

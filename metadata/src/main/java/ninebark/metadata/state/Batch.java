@@ -227,7 +227,11 @@ final class Batch {
     draft.put(Family.SYSTEM, key, NumbersRow.encode(key, taken.number()));
     bounds = Optional.of(new PartitionBounds(bounds().own(), next.next()));
     saveBounds(RowKeys.PARTITION, bounds.get());
-    state = state.withLastContent(Math.max(state.lastContent(), ended.lastContent()));
+    // No version of these keys may seem older than one before it.
+    state =
+        state
+            .at(ended.clock().millis())
+            .withLastContent(Math.max(state.lastContent(), ended.lastContent()));
     raiseGcWatermark(ended.gcWatermark());
   }
 

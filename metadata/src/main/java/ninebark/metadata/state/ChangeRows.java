@@ -171,7 +171,9 @@ final class ChangeRows {
       case Command.SetGrants _ -> Optional.of(new Happened(Change.Kind.PUT_ACL));
       case Command.SetRetention set ->
           Optional.of(
-              new Happened(Change.Kind.PUT_RETENTION, new Change.Detail.Retained(set.retention())));
+              new Happened(
+                  Change.Kind.PUT_RETENTION,
+                  new Change.Detail.Retained(set.retention(), set.bypassGovernance())));
       case Command.SetLegalHold _ -> Optional.of(new Happened(Change.Kind.PUT_LEGAL_HOLD));
       case Command.PutAnnotation put ->
           Optional.of(
@@ -410,9 +412,11 @@ final class ChangeRows {
   /**
    * Saves what consumers have received, and removes changes that are no longer needed.
    *
+   * @param hasExisting as in {@link Command.SaveReceived}
    * @return true if the bucket was watched until now
    */
-  static boolean advance(Batch batch, BucketId bucket, Map<String, Long> received) {
+  static boolean advance(
+      Batch batch, BucketId bucket, Map<String, Long> received, boolean hasExisting) {
     var rows = batch.rows();
     var found = consumers(rows, bucket);
     if (found.isEmpty()) {
@@ -425,7 +429,11 @@ final class ChangeRows {
     received.forEach(
         (name, position) ->
             positions.computeIfPresent(
-                name, (_, known) -> Math.max(known, Math.min(position, bounds.last()))));
+                name,
+                (_, known) ->
+                    known == ChangeFeed.NOTHING && !hasExisting
+                        ? known
+                        : Math.max(known, Math.min(position, bounds.last()))));
     boolean isDeleted = batch.bucket(bucket).isEmpty();
     var oldest = batch.now().minus(ChangeFeed.WATCHED_FOR);
     var watched = found.get().watched().filter(time -> !isDeleted && time.isAfter(oldest));

@@ -103,7 +103,15 @@ final class GarbageQueue {
    * to the other partition until this one is trimmed.
    */
   static boolean isShared(Rows rows, StripeId stripe) {
-    return references(rows, RowKeys.stripe(stripe)) > 1 || !PartitionTrim.isDone(rows);
+    long count = references(rows, RowKeys.stripe(stripe));
+    return count > 1 || (count == 1 && !PartitionTrim.isDone(rows));
+  }
+
+  /** Returns true if parts belong to another partition, and are only being removed here. */
+  static boolean isHandedOver(Rows rows, long content) {
+    return PartsHead.read(rows, content)
+        .filter(head -> head.owner() == PartsHead.Owner.OTHER)
+        .isPresent();
   }
 
   static boolean isKnown(Rows rows, byte[] stripe) {

@@ -112,6 +112,7 @@ public final class PartitionMerge {
     takeGarbage();
     GarbageQueue.takeMarks(batch, next);
     takeCounters();
+    QuotaShares.revokeAll(batch.rows());
     for (var prefix : List.of(RowKeys.tieredBuckets(), RowKeys.takenPartitions())) {
       next.all(Family.SYSTEM, prefix)
           .forEach(row -> batch.rows().put(Family.SYSTEM, row.key(), row.value()));
@@ -146,9 +147,7 @@ public final class PartitionMerge {
     for (var row : next.all(Family.PARTS, START)) {
       long content = RowKeys.idOf(row.key());
       if (RowKeys.partsRowKindOf(row.key()) == RowKeys.PartsRowKind.HEAD
-          && PartsHead.read(batch.rows(), content)
-              .filter(head -> head.owner() == PartsHead.Owner.OTHER)
-              .isPresent()) {
+          && GarbageQueue.isHandedOver(batch.rows(), content)) {
         contents.add(content);
       }
     }

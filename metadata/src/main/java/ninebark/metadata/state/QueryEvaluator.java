@@ -173,7 +173,9 @@ public record QueryEvaluator(Rows rows) {
           partition == PartitionState.boundsOf(rows).number()
               ? ChangeRows.changes(rows, bucket, after, limit)
               : List.of();
-      case Query.ReadGcWatermark gcWatermark -> IndexState.of(rows).gcWatermark();
+      case Query.ReadGcWatermark _, Query.ReadLowestGcWatermark _ ->
+          IndexState.of(rows).gcWatermark();
+      case Query.CountUntrimmedPartitions _ -> PartitionTrim.isDone(rows) ? 0L : 1L;
       case Query.ListTransfers(long beforeMillis) -> Transfers.begunBefore(rows, beforeMillis);
       case Query.ReadEndedPartition ended -> EndedPartition.read(rows);
       case Query.ReadPartitionBounds bounds -> PartitionState.boundsOf(rows);

@@ -93,6 +93,8 @@ public sealed interface QueryScope {
           Query.MeasureHeader _,
           Query.ListGarbage _,
           Query.CountGarbage _,
+          Query.ReadLowestGcWatermark _,
+          Query.CountUntrimmedPartitions _,
           Query.FindKnownStripes _,
           Query.ListTransfers _,
           Query.FindSharedStripes _,

@@ -131,6 +131,13 @@ final class QuotaShares {
         limit.bytes() == NONE ? NONE : limit.bytes() - by.bytes());
   }
 
+  /** Takes all shares away, and the grants of running rounds, because the use has changed. */
+  static void revokeAll(Draft rows) {
+    for (var row : rows.all(Family.COUNTERS, RowKeys.quotaShares())) {
+      write(rows, row.key(), read(rows, row.key()).orElseThrow().round() + 1, NOTHING);
+    }
+  }
+
   /** Ends the share of a quota that has changed. */
   static void end(Draft rows, Quota.Holder holder) {
     rows.delete(Family.COUNTERS, RowKeys.quotaShare(holder));

@@ -87,7 +87,14 @@ final class ReferenceWalk {
       while (walk.isValid() && !isFull()) {
         long content = RowKeys.idOf(walk.key());
         switch (RowKeys.partsRowKindOf(walk.key())) {
-          case HEAD -> walk.next();
+          case HEAD -> {
+            if (GarbageQueue.isHandedOver(rows, content)) {
+              // Another partition has these parts, and may have erased them.
+              walk.seek(RowKeys.after(RowKeys.partsAll(content)));
+            } else {
+              walk.next();
+            }
+          }
           case PART -> {
             addPart(walk, content);
             walk.next();

@@ -67,14 +67,14 @@ final class RootState {
           done(() -> batch.setQuota(account, quota));
       case Command.ReplaceDocument replace -> replaceDocument(replace);
       case Command.SetReplication set -> setReplication(set);
-      case Command.SaveReceived(long partition, var _, var _)
+      case Command.SaveReceived(long partition, var _, var _, var _)
           when partition != batch.bounds().number() ->
           // It has ended, and its changes are delivered.
           new Reply.Done();
-      case Command.SaveReceived(var _, var bucket, var received) ->
+      case Command.SaveReceived(var _, var bucket, var received, boolean hasExisting) ->
           done(
               () -> {
-                boolean isUnwatched = ChangeRows.advance(batch, bucket, received);
+                boolean isUnwatched = ChangeRows.advance(batch, bucket, received, hasExisting);
                 // Others have copies of the settings.
                 if (isUnwatched && batch.bounds().own().isEmpty()) {
                   var _ = deleteDocument(new Command.DeleteDocument(bucket, DocumentName.WATCHED));
@@ -240,7 +240,7 @@ final class RootState {
 
   /** Ends the change feed of a deleted bucket, unless the last changes are not delivered yet. */
   private void endFeed(BucketId bucket) {
-    var _ = ChangeRows.advance(batch, bucket, Map.of());
+    var _ = ChangeRows.advance(batch, bucket, Map.of(), false);
   }
 
   private Reply.DeleteBucket remove(Bucket bucket) {
@@ -465,6 +465,8 @@ final class RootState {
     }
     var reply = putOrDelete(set.bucket(), DocumentName.REPLICATION, set.configuration(), ends);
     if (reply instanceof Reply.ChangeBucket.Changed(var bucket)) {
+      saveTimes(
+          set.bucket(), times(set.bucket()).with(DocumentName.REPLICATION.kind(), batch.now()));
       ChangeRows.setReplicating(batch, bucket, set.consumers(), set.complete());
     }
     return reply;

@@ -5,6 +5,7 @@ import java.util.Optional;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
@@ -99,6 +100,9 @@ final class VersionStack {
    * replaces the one before it, also if the other store's clock went back.
    */
   boolean accepts(ImportedVersion imported) {
+    if (imported.id().equals(VersionId.NULL) && isNullVersionProtected()) {
+      return false;
+    }
     if (imported.isReplica()) {
       // A null version replaces an older one; versions with ids never change.
       long time = imported.lastModified().toEpochMilli();
@@ -118,6 +122,18 @@ final class VersionStack {
     }
     return newest.get().modifiedMillis() <= imported.lastModified().toEpochMilli()
         && !(hasId && versions.find(imported.id()).isPresent());
+  }
+
+  /** Returns true if the null version may not be deleted, and so not be replaced either. */
+  private boolean isNullVersionProtected() {
+    return versions
+        .find(VersionId.NULL)
+        .flatMap(KeyspaceState::object)
+        .filter(
+            object ->
+                bucket.documents().contains(DocumentName.MFA_DELETE)
+                    || Locks.forbidsRemoval(object.row().lock(), batch.now(), false))
+        .isPresent();
   }
 
   /** Adds an object of another store, and keeps its id and time. */

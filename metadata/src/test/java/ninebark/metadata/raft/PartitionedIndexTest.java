@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -1316,6 +1317,66 @@ class PartitionedIndexTest {
 
     var stripe = Run.extents(recovered, replaced.object().content()).getFirst().stripe();
     assertThat(recovered.query(new Query.FindKnownStripes(List.of(stripe)))).hasSize(1);
+  }
+
+  @Test
+  void a_batch_for_two_partitions_is_stored_if_its_quota_has_room() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getLast();
+    run.both(new Command.SetQuota(bucket.id(), new Quota(Optional.empty(), Optional.of(300L))));
+    var _ = run.splitAt(bucket, KEYS / 2);
+    var puts =
+        IntStream.range(0, 250)
+            .mapToObj(n -> run.striped(bucket.id(), n % KEYS, "STANDARD"))
+            .toList();
+
+    assertThat(run.split.submitAll(puts)).hasOnlyElementsOfType(Reply.PutObject.Stored.class);
+  }
+
+  @Test
+  void a_quota_is_not_exceeded_after_an_emptied_partition_was_merged() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    run.both(new Command.SetQuota(bucket.id(), new Quota(Optional.empty(), Optional.of(8L))));
+    for (int key = 8; key < 16; key++) {
+      run.both(run.striped(bucket.id(), key, "STANDARD"));
+    }
+    var emptied = run.splitAt(bucket, 8);
+    var _ = run.splitAt(run.buckets.getLast(), 0);
+    run.deleteAll(run.split);
+    run.deleteAll(run.model);
+    run.both(run.striped(bucket.id(), 0, "STANDARD"));
+    assertThat(run.split.submit(new Command.EndPartition(emptied)))
+        .isInstanceOf(Reply.EndPartition.Ended.class);
+
+    for (int key = 1; key < 12; key++) {
+      run.both(run.striped(bucket.id(), key, "STANDARD"));
+    }
+  }
+
+  @Test
+  void versions_stay_in_the_order_of_their_times_after_a_merge() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getLast();
+    var group = run.splitAt(bucket, 4);
+    run.partitions.get(group).now = Instant.ofEpochMilli(1_060_000);
+    var before = (Reply.PutObject.Stored) run.split.submit(run.striped(bucket.id(), 9, "STANDARD"));
+    run.split.submit(new Command.EndPartition(group));
+
+    var after = (Reply.PutObject.Stored) run.split.submit(run.striped(bucket.id(), 9, "STANDARD"));
+
+    assertThat(after.lastModified()).isAfterOrEqualTo(before.lastModified());
+  }
+
+  @Test
+  void the_scrubber_learns_of_partitions_that_are_behind() throws Exception {
+    var run = new Run(1);
+    var from = new KeyPosition(run.buckets.getFirst().id(), Run.key(4));
+    run.split.submit(new Command.SplitPartition(from, new UUID(1, 1), List.of()));
+    run.first().submit(new Command.RaiseGcWatermark(4));
+
+    assertThat(run.split.query(new Query.ReadLowestGcWatermark())).isZero();
+    assertThat(run.split.query(new Query.CountUntrimmedPartitions())).isEqualTo(2);
   }
 
   @Test

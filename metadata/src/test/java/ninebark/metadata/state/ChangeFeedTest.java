@@ -232,6 +232,22 @@ class ChangeFeedTest {
   }
 
   @Test
+  void a_comparison_that_was_requested_is_not_cancelled_by_changes_that_were_being_sent() {
+    var bucket = bucket(Versioning.ENABLED);
+    var names = Set.of(ChangeFeed.REPLICATION + "other");
+    var received = Map.of(names.iterator().next(), 1L);
+    index.submit(new Command.SetReplication(bucket, "rules", names, Set.of()));
+    index.submit(put(bucket, "key", 1));
+    index.submit(new Command.SetReplication(bucket, "rules", names, names));
+
+    index.submit(new Command.SaveReceived(0, bucket, received));
+    assertThat(feed().orElseThrow().positions()).containsValue(ChangeFeed.NOTHING);
+
+    index.submit(new Command.SaveReceived(0, bucket, received, true));
+    assertThat(feed().orElseThrow().positions()).isEqualTo(received);
+  }
+
+  @Test
   void the_changes_of_a_deleted_bucket_wait_for_a_week() {
     var bucket = bucket(Versioning.OFF);
     consumers(bucket, "gone");

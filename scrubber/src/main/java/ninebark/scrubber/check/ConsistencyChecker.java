@@ -63,6 +63,8 @@ public final class ConsistencyChecker implements AutoCloseable {
   /** Time until the checker looks again whether a pass is due or may continue. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
+  private static final Duration TRIM_INTERVAL = Duration.ofSeconds(30);
+
   /** Time between two writes of the progress; after a crash that much is checked again. */
   private static final Duration NOTE_INTERVAL = Duration.ofSeconds(10);
 
@@ -114,6 +116,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   private final Instant started;
   private List<ReferencedStripeCheck.Suspect> suspects = new ArrayList<>();
   private Instant suspectsDue = Instant.EPOCH;
+  private boolean isWaitingForTrim;
   private long notedNanos = System.nanoTime();
   private Set<DiskId> reachable;
   private int startsSeen;
@@ -215,6 +218,9 @@ public final class ConsistencyChecker implements AutoCloseable {
     if (System.nanoTime() - notedNanos > NOTE_INTERVAL.toNanos()) {
       note();
     }
+    if (isWaitingForTrim) {
+      return TRIM_INTERVAL;
+    }
     if (isWaitingForSuspects()) {
       return POLL_INTERVAL;
     }
@@ -268,7 +274,8 @@ public final class ConsistencyChecker implements AutoCloseable {
     }
     var tally = new CheckTally();
     switch (progress.position()) {
-      case Position.InIndex position -> advance(checkIndex(position, tally), tally);
+      case Position.InIndex position ->
+          checkIndex(position, tally).ifPresent(next -> advance(next, tally));
       case Position.OnDisk position -> advance(checkDisk(position, tally), tally);
       case Position.AtEnd() -> {
         if (!isWaitingForSuspects()) {
@@ -283,17 +290,24 @@ public final class ConsistencyChecker implements AutoCloseable {
     progress = progress.advance(next, tally);
   }
 
-  private Position checkIndex(Position.InIndex position, CheckTally tally) throws IOException {
+  /** Returns the next position; empty if the page must be checked again later. */
+  private Optional<Position> checkIndex(Position.InIndex position, CheckTally tally)
+      throws IOException {
     var page = index.query(new Query.ListReferences(position.from(), pageCount));
     var newest = clock.instant().minus(config.startDelay());
     var found = referencedStripes.check(page.references(), newest.toEpochMilli(), tally);
+    // After a split, both partitions have the rows of an object that one of them has deleted.
+    isWaitingForTrim = !found.isEmpty() && index.query(new Query.CountUntrimmedPartitions()) > 0;
+    if (isWaitingForTrim) {
+      return Optional.empty();
+    }
     if (!found.isEmpty()) {
       suspects.addAll(found);
       suspectsDue = clock.instant().plus(config.startDelay());
     }
     return page.resumeFrom()
         .<Position>map(Position.InIndex::new)
-        .orElseGet(() -> beginningOf(map.get().disks().stream().findFirst()));
+        .or(() -> Optional.of(beginningOf(map.get().disks().stream().findFirst())));
   }
 
   private Position checkDisk(Position.OnDisk position, CheckTally tally)

@@ -40,7 +40,7 @@ record StoredShardCheck(ShardLookup lookup, Index index) {
     if (shards.isEmpty()) {
       return;
     }
-    long gcWatermark = index.query(new Query.ReadGcWatermark());
+    long gcWatermark = index.query(new Query.ReadLowestGcWatermark());
     var stripes = shards.stream().map(shard -> shard.key().stripe()).distinct().toList();
     var referenced = new HashSet<>(index.query(new Query.FindKnownStripes(stripes)));
     var orphans = new ArrayList<ShardKey>();

@@ -155,7 +155,12 @@ public final class StripeRebalancer implements AutoCloseable {
 
   Duration runOnce() throws IOException, InterruptedException {
     var now = map.get();
-    if (mayContinue(now) && Relocation.isComplete(now) && new Pass(now).isBalanced()) {
+    // Until a split of the index is finished, its stripes cannot move, which would look balanced.
+    if (mayContinue(now)
+        && Relocation.isComplete(now)
+        && isTrimmed()
+        && new Pass(now).isBalanced()
+        && isTrimmed()) {
       map.change(
           current ->
               current.balancing() && Relocation.isComplete(current)
@@ -165,6 +170,10 @@ public final class StripeRebalancer implements AutoCloseable {
       LOG.info("disks are balanced; {} stripes were moved since the start", movedStripes());
     }
     return config.internal().pollInterval();
+  }
+
+  private boolean isTrimmed() throws IOException {
+    return index.query(new Query.CountUntrimmedPartitions()) == 0;
   }
 
   /** Returns true if the plan for this map is still valid. */

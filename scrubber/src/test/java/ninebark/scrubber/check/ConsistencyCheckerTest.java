@@ -10,7 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import ninebark.erasure.ShardSet;
+import ninebark.metadata.Command;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.UploadId;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -183,6 +187,23 @@ class ConsistencyCheckerTest {
     store.collectGarbage(10);
     assertThat(store.checker.finishPass().tally().get(Count.LOST_STRIPES)).isZero();
     assertThat(store.checker.status().lost()).isEmpty();
+  }
+
+  @Test
+  void a_stripe_that_another_partition_has_erased_after_a_split_is_not_lost() throws Exception {
+    stored("key");
+    var from = new KeyPosition(store.bucket, new ObjectKey("a"));
+    store.index.submit(new Command.SplitPartition(from, new UUID(1, 1), List.of()));
+    store.cluster.disks.values().forEach(MemoryDisk::wipe);
+    store.later(Duration.ofMillis(1));
+
+    for (int page = 0; page < 100; page++) {
+      store.checker.step();
+      assertThat(store.checker.status().lost()).isEmpty();
+    }
+
+    store.index.submit(new Command.TrimPartition(100));
+    assertThat(store.checker.finishPass().tally().get(Count.LOST_STRIPES)).isZero();
   }
 
   @Test

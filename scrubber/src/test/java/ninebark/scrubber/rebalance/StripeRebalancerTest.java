@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccountId;
@@ -22,6 +23,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.ETag;
+import ninebark.metadata.KeyPosition;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -178,6 +180,18 @@ class StripeRebalancerTest {
       assertThat(turn).as("rebalancing ends").isLessThan(20);
       stripeRebalancer.runOnce();
     }
+  }
+
+  @Test
+  void balancing_goes_on_after_a_split_of_the_index() throws Exception {
+    var behindAll = new KeyPosition(bucket, new ObjectKey("z"));
+    index.submit(new Command.SplitPartition(behindAll, new UUID(1, 1), List.of()));
+    stripeRebalancer.runOnce();
+
+    index.submit(new Command.TrimPartition(100));
+    balanced();
+
+    assertThat(stripeRebalancer.movedStripes()).isPositive();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package ninebark.gateway.protocol.document;
 
 import ninebark.gateway.http.xml.XmlElement;
+import ninebark.metadata.DocumentName;
 
 /**
  * The setting that versions can only be deleted with a code of an MFA device. A bucket has this
@@ -8,7 +9,7 @@ import ninebark.gateway.http.xml.XmlElement;
  */
 public record MfaDelete() {
   public static final DocumentKind<MfaDelete> KIND =
-      DocumentKind.xml("mfa-delete", MfaDelete::parse);
+      DocumentKind.xml(DocumentName.MFA_DELETE.kind(), MfaDelete::parse);
 
   public static final String DOCUMENT = "<MfaDelete>Enabled</MfaDelete>";
 

@@ -313,6 +313,7 @@ public final class ChangeSender implements AutoCloseable {
           isDone =
               feeds.isEmpty()
                   || !isBackgroundLeader.getAsBoolean()
+                  || (!isFirst && mustBeginAgain(feeds, name))
                   || takeTurn(feeds, name, delivery, window);
           while (!isDone
               && slot.hasQueuedThreads()
@@ -331,6 +332,11 @@ public final class ChangeSender implements AutoCloseable {
       delivery.progress.forEach(
           (partition, progress) -> progress.position = window.position(partition, progress.read));
     }
+  }
+
+  /** Returns true if the consumer shall get everything that exists, which a new delivery does. */
+  private static boolean mustBeginAgain(List<ChangeFeed> feeds, String name) {
+    return feeds.stream().anyMatch(feed -> feed.positions().get(name) == ChangeFeed.NOTHING);
   }
 
   /**
@@ -442,17 +448,19 @@ public final class ChangeSender implements AutoCloseable {
   private void saveSometimes(ChangeFeed feed, String name, Progress progress) throws IOException {
     if (progress.position > progress.saved
         && System.nanoTime() - progress.savedNanos > SAVE_NANOS) {
-      save(feed.partition(), feed.bucket(), name, progress);
+      save(feed.partition(), feed.bucket(), name, progress, false);
     }
   }
 
-  private void save(long partition, Bucket bucket, String name, Progress progress)
+  private void save(
+      long partition, Bucket bucket, String name, Progress progress, boolean hasExisting)
       throws IOException {
     progress.saved = progress.position;
     progress.savedNanos = System.nanoTime();
     var _ =
         index.submit(
-            new Command.SaveReceived(partition, bucket.id(), Map.of(name, progress.position)));
+            new Command.SaveReceived(
+                partition, bucket.id(), Map.of(name, progress.position), hasExisting));
   }
 
   /** Informs a consumer that changes are no longer kept, and goes on after them. */
@@ -464,7 +472,7 @@ public final class ChangeSender implements AutoCloseable {
       var progress = delivery.progress.get(gap.partition());
       progress.read = gap.next() - 1;
       progress.position = progress.read;
-      save(gap.partition(), bucket, name, progress);
+      save(gap.partition(), bucket, name, progress, true);
       if (gap.first() > 0) {
         missed.increment((double) (gap.next() - gap.first()));
         LOG.error(

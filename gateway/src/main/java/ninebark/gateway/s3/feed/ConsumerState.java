@@ -61,7 +61,8 @@ public record ConsumerState(
     long behind = 0;
     for (var feed : feeds) {
       long position = feed.positions().getOrDefault(consumer, feed.last());
-      isComplete &= position != ChangeFeed.NOTHING;
+      // After a gap, both buckets are compared.
+      isComplete &= position >= (ChangeFeed.isReplication(consumer) ? feed.removed() : 0);
       waiting += feed.last() - position;
       behind = Math.max(behind, secondsBehind(feed, position, index, now));
     }

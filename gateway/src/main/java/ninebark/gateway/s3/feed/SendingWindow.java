@@ -34,8 +34,8 @@ final class SendingWindow implements AutoCloseable {
 
   private static final long MAX_WAIT_MILLIS = 250;
 
-  /** A consumer that refuses more changes than this at the same time accepts none at all. */
-  private static final int MAX_REFUSED = 20;
+  /** A consumer that refuses more different changes than this in a row accepts none at all. */
+  private static final int MAX_REFUSED = 100;
 
   private static final Duration MIN_RETRY = Duration.ofMillis(500);
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
@@ -70,6 +70,9 @@ final class SendingWindow implements AutoCloseable {
 
   /** Time at which the consumer last accepted a change. Guarded by this. */
   private Optional<Long> acceptedNanos = Optional.empty();
+
+  /** Changes that it has refused for the first time since then. Guarded by this. */
+  private int refusedInRow;
 
   private Optional<IOException> failure = Optional.empty();
   private boolean isClosed;
@@ -231,6 +234,7 @@ final class SendingWindow implements AutoCloseable {
     listener.received(receivedCount);
     if (receivedCount > 0) {
       acceptedNanos = Optional.of(nanoClock.getAsLong());
+      refusedInRow = 0;
     }
     finished(sent);
   }
@@ -258,7 +262,7 @@ final class SendingWindow implements AutoCloseable {
     refusal.reason = reason;
     refusal.retryNanos = Optional.of(now + pauseNanos(refusal.attempts));
     refusal.attempts++;
-    if (refused.size() > MAX_REFUSED) {
+    if (refusal.attempts == 1 && ++refusedInRow > MAX_REFUSED) {
       fail(reason);
     }
   }
@@ -296,13 +300,14 @@ final class SendingWindow implements AutoCloseable {
         .findFirst()
         .map(
             first ->
-                "%s of '%s': %s, others are accepted"
+                "%s of '%s': %s%s"
                     .formatted(
                         refused.size() == 1
                             ? "the event"
                             : refused.size() + " events, such as that",
                         first.sending.change().key().value(),
-                        first.reason.getMessage()));
+                        first.reason.getMessage(),
+                        hasAccepted() ? ", others are accepted" : ""));
   }
 
   private synchronized void finished(List<Sending> sent) {

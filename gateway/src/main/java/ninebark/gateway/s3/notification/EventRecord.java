@@ -145,7 +145,7 @@ public final class EventRecord {
       case Change.Detail.Archived(var tier) ->
           ",\"intelligentTieringEventData\":{\"destinationAccessTier\":%s}"
               .formatted(quoted(tier.name()));
-      case Change.Detail.Retained(var retention) ->
+      case Change.Detail.Retained(var retention, _) ->
           ",\"objectRetentionEventData\":{%s}"
               .formatted(retention.map(EventRecord::retention).orElse(""));
       case Change.Detail.NotReplicated(var rule, var target, var written, var reason) ->

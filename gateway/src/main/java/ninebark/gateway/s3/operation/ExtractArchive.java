@@ -150,7 +150,8 @@ record ExtractArchive(Backend backend) implements Operation {
       if (batch.isFull() || batch.keys.contains(key)) {
         commit(batch);
       }
-      if (entry.length() <= Limits.INLINE_BYTES) {
+      // A marker is authorized as a deletion, so its content must never be stored.
+      if (entry.length() <= Limits.INLINE_BYTES || isMarker(entry)) {
         add(request, key, entry, tar.content(), batch);
       } else {
         commit(batch);

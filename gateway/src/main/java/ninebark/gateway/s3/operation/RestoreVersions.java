@@ -85,13 +85,13 @@ record RestoreVersions(Backend backend) implements Operation {
             .expect("RestoreVersions")
             .only("Moment", "DeleteNewer", "DryRun", "MaxListed", "KeyMarker", "VersionIdMarker");
     var moment = moment(document);
-    var index = PastIndex.of(backend, request.bucket(), moment, request.now());
+    var prefix = request.query().first("prefix").orElse("");
+    var index = PastIndex.of(backend, request.bucket(), prefix, moment, request.now());
     if (request.bucket().versioning() != Versioning.ENABLED) {
       throw S3Error.INVALID_REQUEST.because(
           "Versioning of bucket %s is suspended, so a restore would replace objects for good. Enable it first."
               .formatted(request.bucket().name()));
     }
-    var prefix = request.query().first("prefix").orElse("");
     var restore = new Restore(backend, request, moment, document);
     Function<Optional<Position>, Callable<ChangedObjects>> pageAfter =
         after ->

@@ -157,7 +157,7 @@ public record CopySource(
 
   private Index index(S3Request request, Backend backend, Bucket from) throws IOException {
     return moment.isPresent()
-        ? PastIndex.of(backend, from, moment.get(), request.now())
+        ? PastIndex.of(backend, from, key.value(), moment.get(), request.now())
         : backend.index();
   }
 

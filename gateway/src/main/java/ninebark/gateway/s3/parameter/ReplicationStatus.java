@@ -2,6 +2,7 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.Bucket;
@@ -9,6 +10,7 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
+import ninebark.metadata.SettingTimes;
 
 /** Finds out whether an object was copied to the targets that its bucket's rules name. */
 public final class ReplicationStatus {
@@ -42,21 +44,27 @@ public final class ReplicationStatus {
     if (rules.isEmpty() || feed.isEmpty()) {
       return Optional.empty();
     }
-    var slowest =
-        feed.get().positions().entrySet().stream()
-            .filter(
-                position ->
-                    rules
-                        .get()
-                        .ruleFor(position.getKey(), object.key().value(), object.tags())
-                        .isPresent())
-            .mapToLong(position -> position.getValue())
-            .min();
+    var slowest = OptionalLong.empty();
+    for (var position : feed.get().positions().entrySet()) {
+      var rule = rules.get().ruleFor(position.getKey(), object.key().value(), object.tags());
+      if (rule.isPresent()
+          && (rule.get().copiesExisting() || !isOlderThanRules(backend, bucket, object))) {
+        slowest = OptionalLong.of(Math.min(slowest.orElse(Long.MAX_VALUE), position.getValue()));
+      }
+    }
     if (slowest.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         hasArrived(backend, feed.get(), slowest.getAsLong(), object) ? COMPLETED : PENDING);
+  }
+
+  private static boolean isOlderThanRules(Backend backend, Bucket bucket, ObjectInfo object)
+      throws IOException {
+    var times =
+        SettingTimes.parse(
+            backend.query(new Query.ReadDocument(bucket.id(), SettingTimes.DOCUMENT)));
+    return object.lastModified().isBefore(times.of(ReplicationDocument.KIND.name().kind()));
   }
 
   private static boolean hasArrived(

@@ -21,7 +21,6 @@ import ninebark.metadata.VersionListing.Entry;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
-import ninebark.metadata.lifecycle.LifecycleEvaluator;
 
 /**
  * The index for requests that read a bucket as it was at a moment. What was current then is current
@@ -33,31 +32,34 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
   /**
    * Returns the index of a bucket's past.
    *
+   * @param prefix of the keys that are needed
    * @param now the current time
    * @throws ninebark.gateway.http.error.S3Exception if the bucket no longer has all versions of
    *     that moment
    */
-  public static PastIndex of(Backend backend, Bucket bucket, Instant moment, Instant now)
+  public static PastIndex of(
+      Backend backend, Bucket bucket, String prefix, Instant moment, Instant now)
       throws IOException {
     if (bucket.versioning() == Versioning.OFF) {
       throw S3Error.INVALID_REQUEST.because(
           "Bucket " + bucket.name() + " has no versioning, so nothing is known of its past.");
     }
-    var kept = kept(backend, bucket);
+    var kept = kept(backend, bucket, prefix);
     if (kept.isPresent() && moment.isBefore(now.minus(kept.get()))) {
       throw S3Error.INVALID_REQUEST.because(
-          "Bucket %s no longer has all versions of %s: its lifecycle rules delete them after %d days."
+          "Bucket %s no longer has all versions of %s: its lifecycle rules delete them after %d days. A prefix without such rules can be used."
               .formatted(bucket.name(), moment, kept.get().toDays()));
     }
     return new PastIndex(backend.index(), moment);
   }
 
   /** Returns how long lifecycle rules keep versions that are no longer current. */
-  private static Optional<Duration> kept(Backend backend, Bucket bucket) throws IOException {
+  private static Optional<Duration> kept(Backend backend, Bucket bucket, String prefix)
+      throws IOException {
     return backend
         .documents()
         .find(bucket, LifecycleDocument.KIND)
-        .flatMap(LifecycleEvaluator::keepsVersions);
+        .flatMap(rules -> rules.keepsVersions(prefix));
   }
 
   @Override

@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import ninebark.gateway.http.error.S3Error;
-import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.s3.destination.Destinations;
@@ -51,8 +50,8 @@ public record SharedSettings(Index index, Destinations destinations) {
     private static final Setting NONE = new Setting(Instant.EPOCH, Optional.empty());
   }
 
-  /** The settings of a bucket, by their kinds. */
-  public record Settings(Map<String, Setting> byKind) {}
+  /** The settings of a bucket, by their kinds, and the id of the account that owns it. */
+  public record Settings(String owner, Map<String, Setting> byKind) {}
 
   /**
    * Result of merging settings.
@@ -76,7 +75,7 @@ public record SharedSettings(Index index, Destinations destinations) {
     for (var kind : kinds) {
       settings.put(kind, new Setting(times.of(kind), text(index, bucket, kind)));
     }
-    return new Settings(settings);
+    return new Settings(bucket.owner().value(), settings);
   }
 
   /** Returns when the settings of a bucket were changed, without those that are not exchanged. */
@@ -143,6 +142,11 @@ public record SharedSettings(Index index, Destinations destinations) {
    * bucket got when it was created.
    */
   public Merged merge(Bucket bucket, Settings others) throws IOException {
+    if (!bucket.owner().isNamed(others.owner())) {
+      // Its policy would give one account the objects of another.
+      return new Merged(
+          Map.of("settings", "the bucket belongs to another account at the other site"), List.of());
+    }
     var own = of(index, bucket).byKind();
     boolean isNew =
         !bucket.documents().contains(DocumentName.SHARED)
@@ -170,7 +174,7 @@ public record SharedSettings(Index index, Destinations destinations) {
       if (!isTaken) {
         later.add(kind);
       } else {
-        var reason = refusal(bucket, kind, there.text());
+        var reason = refusal(kind, there.text());
         reason.ifPresent(text -> refused.put(kind, text));
         if (reason.isEmpty()) {
           var changed = isLater ? there.changed() : here.changed();
@@ -189,8 +193,7 @@ public record SharedSettings(Index index, Destinations destinations) {
   }
 
   /** Returns the reason why a setting cannot have an effect here. */
-  private Optional<String> refusal(Bucket bucket, String kind, Optional<String> text)
-      throws IOException {
+  private Optional<String> refusal(String kind, Optional<String> text) throws IOException {
     if (text.isPresent() && kind.equals(NotificationDocument.KIND.name().kind())) {
       for (var rule : NotificationDocument.KIND.parser().apply(text.get()).rules()) {
         if (destinations.find(rule.destination()).isEmpty()) {
@@ -198,13 +201,7 @@ public record SharedSettings(Index index, Destinations destinations) {
         }
       }
     }
-    boolean isForeign =
-        text.isPresent()
-            && kind.equals(AccessControlList.KIND.name().kind())
-            && !AccessControlList.KIND.parser().apply(text.get()).owner().equals(bucket.owner());
-    return isForeign
-        ? Optional.of("the bucket belongs to another account at the other site")
-        : Optional.empty();
+    return Optional.empty();
   }
 
   private static Command.ChangeSetting change(Bucket bucket, String kind, Optional<String> text) {

@@ -242,10 +242,28 @@ class SendingWindowTest {
         _ -> {
           throw new RefusedException("responded with status 500");
         };
-    for (int sequence = 1; sequence <= 30; sequence++) {
+    for (int sequence = 1; sequence <= 130; sequence++) {
       window.send(consumer, 0, change(sequence, "key-" + sequence));
     }
     assertThatThrownBy(window::finish).hasMessage("responded with status 500");
+  }
+
+  @Test
+  void many_refused_changes_do_not_stop_those_that_are_accepted_between_them() throws Exception {
+    Receiver consumer =
+        change -> {
+          if (change.sequence() % 2 == 0) {
+            throw new RefusedException("responded with status 403");
+          }
+          return received.add(change.sequence());
+        };
+    for (int sequence = 1; sequence <= 400; sequence++) {
+      window.send(consumer, 0, change(sequence, "key-" + sequence));
+    }
+
+    window.finish();
+
+    assertThat(received).hasSize(200);
   }
 
   @Test

@@ -111,7 +111,7 @@ class EventRecordTest {
         .isEqualTo("ARCHIVE_ACCESS");
     var retention = new Retention(Retention.Mode.COMPLIANCE, NOW);
     assertThat(
-            recordOf(Kind.PUT_RETENTION, new Detail.Retained(Optional.of(retention)))
+            recordOf(Kind.PUT_RETENTION, new Detail.Retained(Optional.of(retention), false))
                 .at("/objectRetentionEventData/retainUntilDate")
                 .asString())
         .isEqualTo(TIME);
