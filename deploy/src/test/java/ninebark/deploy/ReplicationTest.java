@@ -332,6 +332,21 @@ class ReplicationTest {
   }
 
   @Test
+  void a_new_bucket_is_not_copied_into_one_with_the_settings_of_a_deleted_one() throws Exception {
+    there.createBucket(r -> r.bucket("again"));
+    there.putBucketTagging(
+        r ->
+            r.bucket("again").tagging(t -> t.tagSet(Tag.builder().key("of").value("old").build())));
+    here.createBucket(r -> r.bucket(BUCKET));
+    replicate(first, "start", "--to", toSecond.address().toString());
+
+    here.createBucket(r -> r.bucket("again"));
+    here.createBucket(r -> r.bucket("later"));
+
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains("Not copied: again."));
+  }
+
+  @Test
   void what_the_other_site_has_under_the_same_name_stays_its_own() throws Exception {
     here.createBucket(r -> r.bucket(BUCKET));
     there.createBucket(r -> r.bucket(BUCKET));
@@ -346,7 +361,13 @@ class ReplicationTest {
         .containsPattern("taken.*belongs to another account");
 
     Await.await(TIMEOUT, () -> head(here, "key").replicationStatus() == ReplicationStatus.FAILED);
-    assertThat(there.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
+    here.deleteObject(r -> r.bucket(BUCKET).key("key").versionId("null"));
+    put(here, "key", "later");
+    Await.await(TIMEOUT, () -> versions(there).size() == 2);
+    assertThat(
+            there
+                .getObjectAsBytes(r -> r.bucket(BUCKET).key("key").versionId("null"))
+                .asUtf8String())
         .isEqualTo("of the second site");
   }
 

@@ -489,7 +489,7 @@ public sealed interface Query<R> {
   record OfPartition(byte[] query) implements Query<Share> {}
 
   /**
-   * What one partition contributes to the result of a query.
+   * The contribution of one partition to the result of a query.
    *
    * @param response as {@code QueryResponseFormat} writes it
    * @param next the partition that had the following keys at the same moment. By following it, a

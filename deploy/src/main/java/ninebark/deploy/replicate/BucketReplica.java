@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import ninebark.deploy.migrate.Differences;
@@ -82,6 +84,19 @@ final class BucketReplica implements Consumer {
   /** The other store has the version already. */
   private static final String IS_THERE = "ConditionalRequestConflict";
 
+  /** Errors that every request gets. */
+  private static final Set<String> SIGNATURE_ERRORS =
+      Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
+
+  /**
+   * New refusals after which a comparison starts again later. So a refusal of everything that ends
+   * soon leaves nothing out.
+   */
+  private static final int MAX_NEW_REFUSALS = 100;
+
+  private static final String OTHER_OBJECT =
+      "the other store has another object of this name without a version id";
+
   private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
 
   /** Asks for the other store's default key. */
@@ -153,6 +168,9 @@ final class BucketReplica implements Consumer {
 
   @Override
   public int batchCount(Change change) {
+    if (change.version().equals(VersionId.NULL)) {
+      return 1;
+    }
     return switch (change.kind()) {
       case PUT, POST, COPY, ADD_DELETE_MARKER ->
           change.length() <= Limits.INLINE_BYTES ? ReplicaArchive.MAX_VERSIONS : 1;
@@ -192,15 +210,19 @@ final class BucketReplica implements Consumer {
   /** Returns true if the other store works and knows the access key, but refuses one request. */
   private boolean concernsObject(S3Client.RefusedException refused) {
     return refused.isOf(other)
-        && (refused.code().equals("AccessDenied") || refused.status() == BAD_REQUEST);
+        && (refused.status() == BAD_REQUEST || refused.status() == FORBIDDEN)
+        && !SIGNATURE_ERRORS.contains(refused.code());
   }
 
-  /** Gives a version the status FAILED until it is copied. */
-  private void markFailed(VersionName version, String reason) throws IOException {
-    var found = find(version).hit();
-    if (found.isPresent() && !FailedCopies.isMarked(found.get())) {
+  /**
+   * Gives a version the status FAILED until it is copied. Returns false if it had it, or is gone.
+   */
+  private boolean markFailed(VersionName version, String reason) throws IOException {
+    boolean isNew = find(version).hit().filter(info -> !FailedCopies.isMarked(info)).isPresent();
+    if (isNew) {
       report(version, reason);
     }
+    return isNew;
   }
 
   private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
@@ -346,9 +368,10 @@ final class BucketReplica implements Consumer {
     }
     return switch (change.kind()) {
       case PUT, POST, COPY, COMPLETE_UPLOAD, ADD_DELETE_MARKER ->
-          copy(new VersionName(change.key(), change.version()));
-      case DELETE -> delete(change.key(), change.version());
-      case PUT_TAGS, DELETE_TAGS, PUT_ACL, PUT_RETENTION, PUT_LEGAL_HOLD -> update(change);
+          !concernsOtherObject(change) && copy(new VersionName(change.key(), change.version()));
+      case DELETE -> !concernsOtherObject(change) && delete(change.key(), change.version());
+      case PUT_TAGS, DELETE_TAGS, PUT_ACL, PUT_RETENTION, PUT_LEGAL_HOLD ->
+          !concernsOtherObject(change) && update(change);
       // The other bucket has lifecycle rules and archives of its own.
       case EXPIRE,
           EXPIRE_BY_DELETE_MARKER,
@@ -370,6 +393,7 @@ final class BucketReplica implements Consumer {
     LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
     boolean hasAcls = hasAcls();
     var copied = new AtomicLong();
+    var refusals = new AtomicInteger();
     try (var keys = new ParallelKeys(parallelCount)) {
       var differences = new Differences(own, other, source);
       var together = new ArrayList<VersionName>();
@@ -380,17 +404,15 @@ final class BucketReplica implements Consumer {
         missing.addAll(result.missing());
         for (var version : missing) {
           if (result.replacing().contains(version) && isOtherObject(version)) {
-            report(
-                version(version),
-                "the other store has another object of this name without a version id");
+            markFailed(version(version), OTHER_OBJECT);
           } else if (version.bytes() > Limits.INLINE_BYTES) {
-            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)))));
+            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)), refusals)));
           } else {
             together.add(version(version));
           }
           if (together.size() == ReplicaArchive.MAX_VERSIONS) {
             var full = List.copyOf(together);
-            keys.start(() -> copied.addAndGet(copyMissing(full)));
+            keys.start(() -> copied.addAndGet(copyMissing(full, refusals)));
             together.clear();
           }
         }
@@ -399,7 +421,7 @@ final class BucketReplica implements Consumer {
           keys.start(() -> updateAll(known, hasAcls));
         }
       }
-      keys.start(() -> copied.addAndGet(copyMissing(together)));
+      keys.start(() -> copied.addAndGet(copyMissing(together, refusals)));
       keys.finish();
     }
     LOG.info(
@@ -412,6 +434,21 @@ final class BucketReplica implements Consumer {
         .map(ObjectOwnership.KIND.parser())
         .orElse(ObjectOwnership.OBJECT_WRITER)
         .allowsAcls();
+  }
+
+  /** Returns true if a change would reach another object, because neither has a version id. */
+  private boolean concernsOtherObject(Change change) throws IOException, InterruptedException {
+    if (!change.version().equals(VersionId.NULL)) {
+      return false;
+    }
+    var version = new VersionName(change.key(), change.version());
+    var here = find(version).hit().map(ListedVersion::of);
+    boolean isOther =
+        isOtherObject(here.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
+    if (isOther) {
+      markFailed(version, OTHER_OBJECT);
+    }
+    return isOther;
   }
 
   /** Returns true if a version would replace an object that was written at the other site. */
@@ -435,8 +472,13 @@ final class BucketReplica implements Consumer {
         "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
   }
 
-  /** Copies versions that a comparison has found. One that is refused must not end it. */
-  private int copyMissing(List<VersionName> versions) throws IOException, InterruptedException {
+  /**
+   * Copies versions that a comparison has found. A few that are refused must not end it.
+   *
+   * @param refusals counts the versions that are refused for the first time
+   */
+  private int copyMissing(List<VersionName> versions, AtomicInteger refusals)
+      throws IOException, InterruptedException {
     try {
       return copyTogether(versions);
     } catch (S3Client.RefusedException refused) {
@@ -445,12 +487,15 @@ final class BucketReplica implements Consumer {
         throw refused;
       }
       if (versions.size() == 1) {
-        report(versions.getFirst(), refused.reason());
+        if (markFailed(versions.getFirst(), refused.reason())
+            && refusals.incrementAndGet() > MAX_NEW_REFUSALS) {
+          throw refused;
+        }
         return 0;
       }
       int copied = 0;
       for (var version : versions) {
-        copied += copyMissing(List.of(version));
+        copied += copyMissing(List.of(version), refusals);
       }
       return copied;
     }

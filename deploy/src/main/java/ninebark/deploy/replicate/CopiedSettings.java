@@ -92,6 +92,14 @@ record CopiedSettings(Index index) {
     }
   }
 
+  /**
+   * Returns the settings that the other site has changed later. If there are any, nothing changes.
+   */
+  List<String> sendUnlessLater(Bucket bucket, ReplicationTarget target, S3Client other)
+      throws IOException, InterruptedException {
+    return merge(SharedSettings.of(index, bucket).allOrNothing(), target, other).later();
+  }
+
   /** Sends all settings. */
   Merged copyAll(Bucket bucket, ReplicationTarget target, S3Client other)
       throws IOException, InterruptedException {

@@ -441,15 +441,16 @@ public final class Replication implements Consumers {
                 .formatted(target.endpoint().getAuthority(), target.endpoint()));
       }
       BucketCopier.enableVersioning(client, target.bucket());
-      var merged = copiedSettings.copyAll(bucket, target, client);
-      if (!allowsOwnSettings
-          && !merged.later().isEmpty()
-          && !bucket.documents().contains(DocumentName.SHARED)) {
-        CopiedSettings.forget(index, bucket, target);
+      var later =
+          isNew || allowsOwnSettings || bucket.documents().contains(DocumentName.SHARED)
+              ? List.<String>of()
+              : copiedSettings.sendUnlessLater(bucket, target, client);
+      if (!later.isEmpty()) {
         throw new IOException(
             "the other site has a bucket of this name with settings of its own (%s): delete it, or accept them with 'ninebark replicate start'"
-                .formatted(String.join(", ", merged.later())));
+                .formatted(String.join(", ", later)));
       }
+      var merged = copiedSettings.copyAll(bucket, target, client);
       return Stream.concat(
               merged.refused().entrySet().stream()
                   .map(each -> each.getKey() + ": " + each.getValue()),

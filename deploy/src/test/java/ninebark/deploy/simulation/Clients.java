@@ -127,7 +127,7 @@ final class Clients {
   /**
    * @param others gateways of the replica
    * @param clocksAreRight true if the times of versions can be compared
-   * @param wasSplit tells whether the index has had several partitions
+   * @param wasSplit returns true if the index has had several partitions
    */
   Clients(
       Scheduler scheduler,

@@ -7,8 +7,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * How fast the largest clusters are simulated while clients and faults are at work, by how busy
- * they are. Counts the CPU time of the simulating thread, without compilers and garbage collection.
+ * The speed of the simulation for the largest clusters while clients and faults are at work, by
+ * their load. Counts the CPU time of the simulating thread, without compilers and garbage
+ * collection.
  */
 final class Speeds {
   private record Sum(int clusters, Duration simulated, long requests, long cpuNanos) {

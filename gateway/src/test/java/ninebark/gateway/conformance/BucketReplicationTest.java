@@ -201,6 +201,9 @@ class BucketReplicationTest {
     http.put("/there?tagging", tags("second"));
     http.delete("/here?publicAccessBlock");
 
+    var all = SharedSettings.of(store.index, bucket("here")).allOrNothing();
+    assertThat(settings.merge(bucket("there"), all).later()).containsExactly("tagging");
+    assertThat(http.get("/there?publicAccessBlock").status()).isEqualTo(200);
     assertThat(copy(settings, "here", "there").later()).containsExactly("tagging");
     assertThat(copy(settings, "there", "here").later()).isEmpty();
     for (var bucket : List.of("/here", "/there")) {
@@ -244,7 +247,8 @@ class BucketReplicationTest {
                 "notification",
                 new SharedSettings.Setting(changed, Optional.of(rules)),
                 "cors",
-                new SharedSettings.Setting(changed, Optional.of("<CORSConfiguration/>"))));
+                new SharedSettings.Setting(changed, Optional.of("<CORSConfiguration/>"))),
+            false);
     var merged = new SharedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
     assertThat(merged.refused().get("notification")).contains("other:webhook");
     assertThat(bucket("here").documents()).contains(DocumentName.of("cors"));

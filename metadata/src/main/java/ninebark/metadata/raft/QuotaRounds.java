@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntSupplier;
 import ninebark.metadata.Command;
@@ -27,8 +28,7 @@ final class QuotaRounds {
   /** The last share that this process has given each partition. Guarded by the lock. */
   private final Map<PartitionClient, Grant> lastGrants = new WeakHashMap<>();
 
-  /** Written with the lock. */
-  private volatile long grantCount;
+  private final AtomicLong grantCount = new AtomicLong();
 
   private record Grant(Quota.Holder holder, long number) {}
 
@@ -38,7 +38,7 @@ final class QuotaRounds {
 
   /** Returns the number of grants so far. */
   long grantCount() {
-    return grantCount;
+    return grantCount.get();
   }
 
   /**
@@ -71,8 +71,7 @@ final class QuotaRounds {
       }
       var excess = deal(limited.get(), needy, refused.more(), attempt == 1);
       if (excess.isEmpty()) {
-        lastGrants.put(needy, new Grant(refused.holder(), grantCount + 1));
-        grantCount = grantCount + 1;
+        lastGrants.put(needy, new Grant(refused.holder(), grantCount.incrementAndGet()));
       }
       return excess;
     } finally {

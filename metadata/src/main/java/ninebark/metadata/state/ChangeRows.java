@@ -49,7 +49,7 @@ final class ChangeRows {
   /** Maximum changes that one command removes, so that every log entry is applied quickly. */
   static final int MAX_REMOVED = 5_000;
 
-  /** Age up to which changes of a deleted bucket wait. Nobody can end its consumers any more. */
+  /** Age up to which changes of a deleted bucket wait. Its rules can no longer be changed. */
   private static final Duration KEPT_AFTER_DELETION = Duration.ofDays(7);
 
   private ChangeRows() {}

@@ -465,8 +465,11 @@ final class RootState {
     }
     var reply = putOrDelete(set.bucket(), DocumentName.REPLICATION, set.configuration(), ends);
     if (reply instanceof Reply.ChangeBucket.Changed(var bucket)) {
-      saveTimes(
-          set.bucket(), times(set.bucket()).with(DocumentName.REPLICATION.kind(), batch.now()));
+      if (!found.orElseThrow().isReplicated()) {
+        // Older objects are copied only if a rule asks for that.
+        saveTimes(
+            set.bucket(), times(set.bucket()).with(DocumentName.REPLICATION.kind(), batch.now()));
+      }
       ChangeRows.setReplicating(batch, bucket, set.consumers(), set.complete());
     }
     return reply;

@@ -349,7 +349,7 @@ public final class ChangeSender implements AutoCloseable {
   private boolean takeTurn(
       List<ChangeFeed> feeds, String name, Delivery delivery, SendingWindow window)
       throws IOException, InterruptedException {
-    var newest = Collections.max(feeds, Comparator.comparing(feed -> feed.bucket().epoch()));
+    var newest = Collections.max(feeds, Comparator.comparingLong(feed -> feed.bucket().epoch()));
     var consumer = consumers.find(newest, name);
     long began = System.nanoTime();
     boolean isLast = false;

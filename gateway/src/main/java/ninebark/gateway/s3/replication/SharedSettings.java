@@ -50,8 +50,17 @@ public record SharedSettings(Index index, Destinations destinations) {
     private static final Setting NONE = new Setting(Instant.EPOCH, Optional.empty());
   }
 
-  /** The settings of a bucket, by their kinds, and the id of the account that owns it. */
-  public record Settings(String owner, Map<String, Setting> byKind) {}
+  /**
+   * The settings of a bucket.
+   *
+   * @param owner id of its account
+   * @param isAllOrNothing true if none must be taken while the other bucket has later ones
+   */
+  public record Settings(String owner, Map<String, Setting> byKind, boolean isAllOrNothing) {
+    public Settings allOrNothing() {
+      return new Settings(owner, byKind, true);
+    }
+  }
 
   /**
    * Result of merging settings.
@@ -75,7 +84,7 @@ public record SharedSettings(Index index, Destinations destinations) {
     for (var kind : kinds) {
       settings.put(kind, new Setting(times.of(kind), text(index, bucket, kind)));
     }
-    return new Settings(bucket.owner().value(), settings);
+    return new Settings(bucket.owner().value(), settings, false);
   }
 
   /** Returns when the settings of a bucket were changed, without those that are not exchanged. */
@@ -182,7 +191,7 @@ public record SharedSettings(Index index, Destinations destinations) {
         }
       }
     }
-    if (!changes.isEmpty()) {
+    if (!changes.isEmpty() && (later.isEmpty() || !others.isAllOrNothing())) {
       for (var reply : index.submitAll(changes)) {
         if (!(reply instanceof Reply.ChangeBucket.Changed)) {
           throw S3Error.INVALID_BUCKET_STATE.exception();
