@@ -24,10 +24,7 @@ final class DiskHealth {
   private final StripeConfig.Internal config;
   private final ConcurrentMap<DiskId, Backoff> backoffs = new ConcurrentHashMap<>();
 
-  /**
-   * The time since when a disk has not responded to reads. It starts when a slow read was replaced
-   * by a reconstruction.
-   */
+  /** The time since when a disk has not responded to reads. It starts with a slow read. */
   private final ConcurrentMap<DiskId, Long> unansweredSince = new ConcurrentHashMap<>();
 
   /** The number of consecutive slow reads of a disk. */
@@ -73,15 +70,20 @@ final class DiskHealth {
   }
 
   /**
-   * Called when a range was reconstructed from other shards before this disk answered. On a busy
+   * Called when the other shards of a range have arrived, and that of this disk is late. On a busy
    * machine that is normal. But if the disk answers no read for a while afterwards, it has stalled.
    */
   void reportOvertaken(DiskId disk) {
-    long now = System.nanoTime();
-    var since = unansweredSince.putIfAbsent(disk, now);
-    if (since != null && now - since > config.breakerDelay().toNanos()) {
+    unansweredSince.putIfAbsent(disk, System.nanoTime());
+    if (hasStalled(disk)) {
       reportFailure(disk);
     }
+  }
+
+  /** Returns true if a disk was overtaken a while ago, and has answered no read since. */
+  boolean hasStalled(DiskId disk) {
+    var since = unansweredSince.get(disk);
+    return since != null && System.nanoTime() - since > config.breakerDelay().toNanos();
   }
 
   void reportRead(DiskId disk, long nanos) {

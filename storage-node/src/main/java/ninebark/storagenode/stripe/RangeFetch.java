@@ -152,8 +152,12 @@ final class RangeFetch {
   /** Reconstructs the parts of slow reads, if memory and hedging budget allow. */
   private Optional<SharedBuffer> hedge(SharedBuffer first, List<Part> slow, List<Part> failed)
       throws InterruptedException {
-    if (slow.size() > group.scheme().m()
-        || !store.disks.health.mayHedge(slow.size() * group.scheme().k())) {
+    if (slow.size() > group.scheme().m()) {
+      return Optional.empty();
+    }
+    // Also without a budget or memory, which a stalled disk soon uses up.
+    slow.forEach(part -> store.disks.health.reportOvertaken(group.disks().get(part.shard)));
+    if (!store.disks.health.mayHedge(slow.size() * group.scheme().k())) {
       return Optional.empty();
     }
     var spare = first.tryAnother();
@@ -162,9 +166,7 @@ final class RangeFetch {
     }
     store.metrics.hedges.increment(slow.size());
     try {
-      var complete = reconstruct(first, spare.get(), slow, failed);
-      slow.forEach(part -> store.disks.health.reportOvertaken(group.disks().get(part.shard)));
-      return Optional.of(complete);
+      return Optional.of(reconstruct(first, spare.get(), slow, failed));
     } catch (IOException _) {
       spare.get().release();
       return Optional.empty();

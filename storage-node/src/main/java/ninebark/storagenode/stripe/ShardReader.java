@@ -99,7 +99,11 @@ record ShardReader(
                   offset,
                   into,
                   failure -> {
-                    if (failure.isPresent()) {
+                    if (failure.isPresent() && disks.health.hasStalled(id)) {
+                      // Another read would keep the memory, which the reconstruction needs.
+                      disks.health.reportFailure(id);
+                      onEnd.accept(failure);
+                    } else if (failure.isPresent()) {
                       start(extent, shard, id, offset, into, onEnd);
                     } else {
                       disks.health.reportRead(id, System.nanoTime() - began);

@@ -44,6 +44,9 @@ final class NodeClient implements AutoCloseable {
   /** For requests whose caller gives no deadline. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
+  /** For reads that no thread waits for. A stalled disk keeps their memory for so long. */
+  private static final Duration STARTED_TIMEOUT = Duration.ofSeconds(3);
+
   /** Time between two queries of the state of a node. */
   private static final Duration WATCH_INTERVAL = Duration.ofMillis(500);
 
@@ -126,7 +129,7 @@ final class NodeClient implements AutoCloseable {
   /** Sends a request without waiting for the reply; see {@link NodeConnection#start}. */
   void start(Message.Request request, MemorySegment into, Consumer<Optional<IOException>> onEnd)
       throws IOException {
-    connection().start(request, into, Deadline.after(REQUEST_TIMEOUT), onEnd);
+    connection().start(request, into, Deadline.after(STARTED_TIMEOUT), onEnd);
   }
 
   ShardAppend append(Message.Append request, MemorySegment bytes, Deadline deadline)

@@ -12,14 +12,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
@@ -149,6 +155,49 @@ class TroubleTest {
         assertThat(cluster.metric("ninebark.stripes.hedged")).isPositive();
       } finally {
         release.countDown();
+      }
+    }
+  }
+
+  @Test
+  @Timeout(50)
+  void a_stalled_disk_of_another_node_does_not_keep_the_memory_of_all_readers() throws Exception {
+    try (var cluster = new TestCluster(folder, TIGHT, ShardStoreConfig.DEFAULT)) {
+      var bytes = TestCluster.random(200_000, 1);
+      var extents = cluster.put(bytes);
+      var stalled = cluster.group(extents.getFirst()).disks().getFirst();
+      var release = new Semaphore(0);
+      cluster.wrapper =
+          disk ->
+              disk.id().equals(stalled)
+                  ? new Intercepted(disk) {
+                    @Override
+                    void beforeRead() {
+                      release.acquireUninterruptibly();
+                    }
+
+                    @Override
+                    public boolean startUncheckedRead(
+                        ShardKey key,
+                        int offset,
+                        MemorySegment into,
+                        Consumer<Optional<IOException>> onEnd) {
+                      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS)
+                          .execute(
+                              () -> onEnd.accept(Optional.of(new IOException("no reply in time"))));
+                      return true;
+                    }
+                  }
+                  : disk;
+      var readers = Executors.newVirtualThreadPerTaskExecutor();
+      try {
+        Callable<byte[]> read = () -> cluster.get(extents, 0, bytes.length);
+        for (var each : readers.invokeAll(Collections.nCopies(60, read), 40, TimeUnit.SECONDS)) {
+          assertThat(each.get()).isEqualTo(bytes);
+        }
+      } finally {
+        release.release(1_000);
+        readers.close();
       }
     }
   }
