@@ -43,10 +43,14 @@ public record ClusterClock(long millis, long beforeJump, long afterJump, long co
     return new ClusterClock(Math.max(millis, stamp), beforeJump, afterJump, correctedAt);
   }
 
+  /** Returns true within an hour after a jump of any length. */
+  public boolean hasJumpedRecently() {
+    return beforeJump > 0 && millis - afterJump < WAIT_MILLIS;
+  }
+
   /** Returns the length of a recent jump that is too long for a downtime, or zero. */
   public Duration suspiciousJump() {
-    boolean recent = beforeJump > 0 && millis - afterJump < WAIT_MILLIS;
-    return recent && afterJump - beforeJump > SUSPICIOUS_MILLIS
+    return hasJumpedRecently() && afterJump - beforeJump > SUSPICIOUS_MILLIS
         ? Duration.ofMillis(afterJump - beforeJump)
         : Duration.ZERO;
   }

@@ -261,6 +261,7 @@ final class CommandBatcher implements AutoCloseable {
       InFlightEntry next;
       lock.lock();
       try {
+        removeFailed();
         if (queue.isEmpty() || inFlightCount >= IndexFolder.ENTRIES_IN_FLIGHT) {
           return;
         }
@@ -273,7 +274,22 @@ final class CommandBatcher implements AutoCloseable {
     }
   }
 
+  /**
+   * Removes the next commands if their callers have got a failure. These may have repeated them
+   * elsewhere, and written something newer since, which a late command would replace.
+   */
+  private void removeFailed() {
+    while (!queue.isEmpty() && queue.peek().call.ended) {
+      queuedBytes -= queue.remove().command.length;
+    }
+    if (queue.isEmpty()) {
+      idle.signalAll();
+    }
+  }
+
   private InFlightEntry pack() {
+    // For the same reason, the entry is not sent again after the first deadline of its calls.
+    long deadline = queue.peek().call.deadlineNanos;
     var commands = new ArrayList<QueuedCommand>();
     long size = EntryFormat.OVERHEAD_BYTES;
     while (!queue.isEmpty() && commands.size() < IndexLimits.MAX_ENTRY_COMMANDS) {
@@ -285,6 +301,8 @@ final class CommandBatcher implements AutoCloseable {
       queuedBytes -= queued.command.length;
       size += more;
       commands.add(queued);
+      deadline = queued.call.deadlineNanos - deadline < 0 ? queued.call.deadlineNanos : deadline;
+      removeFailed();
     }
     long sequence = ++lastSequence;
     long watermark = inFlight.isEmpty() ? sequence - 1 : inFlight.firstKey() - 1;
@@ -292,9 +310,7 @@ final class CommandBatcher implements AutoCloseable {
     var bytes =
         EntryFormat.encode(envelope, commands.stream().map(QueuedCommand::command).toList());
     metrics.packed(commands.size(), bytes.length);
-    long now = System.nanoTime();
-    var entry =
-        new InFlightEntry(sequence, bytes, commands, now, now + config.submitTimeout().toNanos());
+    var entry = new InFlightEntry(sequence, bytes, commands, System.nanoTime(), deadline);
     inFlight.put(sequence, entry);
     return entry;
   }

@@ -171,11 +171,17 @@ final class ReplicaConnection implements AutoCloseable {
 
   /** The requests of one kind. */
   private final class Stream extends ClientCall.Listener<ReplicaFrame> {
+    /** Responses that gRPC is allowed to deliver at once. Any single allowance would run out. */
+    private static final int CREDIT = 256;
+
     private final Link owner;
     private final Kind kind;
     private final ClientCall<ReplicaFrame, ReplicaFrame> call;
     private final Map<Long, Outstanding> outstanding = new ConcurrentHashMap<>();
     private long lastNumber;
+
+    /** Used by the thread that receives. */
+    private long responseCount;
 
     Stream(Link owner, Kind kind) {
       this.owner = owner;
@@ -184,8 +190,7 @@ final class ReplicaConnection implements AutoCloseable {
       var headers = new Metadata();
       headers.put(ReplicaService.GROUP, group.toString());
       call.start(this, headers);
-      // At most as many as there are requests.
-      call.request(Integer.MAX_VALUE);
+      call.request(2 * CREDIT);
     }
 
     CompletableFuture<byte[]> request(byte[] message) {
@@ -211,6 +216,9 @@ final class ReplicaConnection implements AutoCloseable {
     @Override
     public void onMessage(ReplicaFrame frame) {
       owner.receivedNanos = System.nanoTime();
+      if (++responseCount % CREDIT == 0) {
+        call.request(CREDIT);
+      }
       var answered = outstanding.remove(frame.number());
       if (answered == null) {
         // It was overdue.

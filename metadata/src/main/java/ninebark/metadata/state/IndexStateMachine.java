@@ -58,7 +58,9 @@ public final class IndexStateMachine {
           RepliesRow.decode(repliesKey, earlierReplies.get()), new Draft(before));
     }
     var batch = new Batch(draft, envelope.timeMillis());
-    if (known.isEmpty()) {
+    // After a jump of the clock, all seem inactive.
+    if (known.isEmpty()
+        && !IndexState.of(before).clock().advancedTo(envelope.timeMillis()).hasJumpedRecently()) {
       removeInactiveSubmitters(batch);
     }
     var root = new RootState(batch);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +87,28 @@ class CommandBatcherTest {
       }
       unanswered.complete(new EntryOutcome.RepliesExpired());
     }
+  }
+
+  @Test
+  void a_command_is_not_sent_after_its_caller_has_got_a_failure() throws Exception {
+    var first = new CompletableFuture<EntryOutcome>();
+    var entries = new CopyOnWriteArrayList<byte[]>();
+    var config = IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMillis(50));
+    try (var batcher =
+        batcher(
+            config,
+            entry -> {
+              entries.add(entry);
+              return first;
+            })) {
+      for (int call = 0; call < 2; call++) {
+        assertThatThrownBy(() -> batcher.submit(List.of(COMMAND))).isInstanceOf(IOException.class);
+      }
+
+      first.complete(new EntryOutcome.RepliesExpired());
+    }
+
+    assertThat(entries).hasSize(1);
   }
 
   @Test

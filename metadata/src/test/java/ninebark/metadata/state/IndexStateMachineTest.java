@@ -171,9 +171,27 @@ class IndexStateMachineTest {
   @Test
   void inactive_submitters_are_removed_when_a_new_one_appears() {
     bucket("bucket");
-    now += 7_200_000;
-    evaluate(new Envelope(new UUID(3, 4), 1, 0, now), new Command.RaiseGcWatermark(0));
-    assertThat(rows.size(Family.SYSTEM)).isEqualTo(3);
+    var other = new UUID(3, 4);
+    for (int sequence = 1; sequence <= 3; sequence++) {
+      now += 1_800_000;
+      evaluate(new Envelope(other, sequence, sequence - 1, now), new Command.RaiseGcWatermark(0));
+    }
+    int before = rows.size(Family.SYSTEM);
+
+    evaluate(new Envelope(new UUID(5, 6), 1, 0, now), new Command.RaiseGcWatermark(0));
+
+    assertThat(rows.size(Family.SYSTEM)).as("one is added, one is removed").isEqualTo(before);
+  }
+
+  @Test
+  void a_clock_that_is_ahead_does_not_let_a_batch_be_applied_twice() {
+    var create = new Command.CreateBucket(new BucketName("bucket"), new AccountId("a"), "x");
+    var envelope = new Envelope(SUBMITTER, 1, 0, now);
+    var first = (Outcome.Evaluated) evaluate(envelope, create);
+    evaluate(new Envelope(new UUID(3, 4), 1, 0, now + 7_200_000), new Command.RaiseGcWatermark(0));
+
+    assertThat(((Outcome.Evaluated) evaluate(envelope, create)).replies())
+        .isEqualTo(first.replies());
   }
 
   @Test
