@@ -107,6 +107,9 @@ final class SmallUploads {
     private final List<byte[]> pieces = new ArrayList<>();
     private Optional<Payload> payload = Optional.empty();
 
+    /** Why the body is not valid. A second attempt must not read on behind that. */
+    private Optional<S3Exception> failure = Optional.empty();
+
     /** Returns the payload of the first attempt, from its first byte. */
     Payload payload(Payload decoded) {
       var first = payload.orElse(decoded);
@@ -125,12 +128,24 @@ final class SmallUploads {
       @Override
       public ByteBuffer next() throws IOException {
         if (next == pieces.size()) {
-          var piece = source.next();
+          var piece = read();
           var copy = new byte[piece.remaining()];
           piece.get(copy);
           pieces.add(copy);
         }
         return ByteBuffer.wrap(pieces.get(next++));
+      }
+
+      private ByteBuffer read() throws IOException {
+        if (failure.isPresent()) {
+          throw failure.get();
+        }
+        try {
+          return source.next();
+        } catch (S3Exception invalid) {
+          failure = Optional.of(invalid);
+          throw invalid;
+        }
       }
 
       @Override
