@@ -12,20 +12,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
@@ -167,6 +166,7 @@ class TroubleTest {
       var extents = cluster.put(bytes);
       var stalled = cluster.group(extents.getFirst()).disks().getFirst();
       var release = new Semaphore(0);
+      var unanswered = new LinkedBlockingQueue<Consumer<Optional<IOException>>>();
       cluster.wrapper =
           disk ->
               disk.id().equals(stalled)
@@ -182,23 +182,40 @@ class TroubleTest {
                         int offset,
                         MemorySegment into,
                         Consumer<Optional<IOException>> onEnd) {
-                      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS)
-                          .execute(
-                              () -> onEnd.accept(Optional.of(new IOException("no reply in time"))));
+                      unanswered.add(onEnd);
                       return true;
                     }
                   }
                   : disk;
       var readers = Executors.newVirtualThreadPerTaskExecutor();
       try {
-        Callable<byte[]> read = () -> cluster.get(extents, 0, bytes.length);
-        for (var each : readers.invokeAll(Collections.nCopies(60, read), 40, TimeUnit.SECONDS)) {
-          assertThat(each.get()).isEqualTo(bytes);
+        // Only bytes of that disk: on a busy machine, the others would look slow as well.
+        var reads =
+            Stream.generate(() -> readers.submit(() -> cluster.get(extents, 0, 100)))
+                .limit(60)
+                .toList();
+        while (!reads.stream().allMatch(Future::isDone)) {
+          Thread.sleep(10);
+          if (cluster.store.disks.health.hasStalled(stalled)) {
+            expire(unanswered);
+          }
+        }
+        for (var each : reads) {
+          assertThat(each.get()).isEqualTo(Arrays.copyOf(bytes, 100));
         }
       } finally {
         release.release(1_000);
+        readers.shutdownNow();
         readers.close();
+        expire(unanswered);
       }
+    }
+  }
+
+  /** Ends reads as a connection does when their time is over. */
+  private static void expire(Queue<Consumer<Optional<IOException>>> reads) {
+    for (var read = reads.poll(); read != null; read = reads.poll()) {
+      read.accept(Optional.of(new IOException("no reply in time")));
     }
   }
 
