@@ -73,13 +73,17 @@ record Handlers(
    */
   S3Response run(Operation handler, S3Request request) throws IOException {
     try (var _ = request.memory()) {
-      if (request.headers().has(ReplicaHeader.NAME)) {
+      boolean isCopy = request.headers().has(ReplicaHeader.NAME);
+      if (isCopy) {
         authorizer.authorizeSender(request, ImportHeaders.ACTION);
       }
+      // The bucket may get a feed while a copy arrives, which must not look like a change made
+      // here.
+      boolean isNamed = isCopy || request.existingBucket().map(Bucket::hasConsumers).orElse(false);
       return Responses.asClient(
           request.principal().client(),
           () ->
-              request.existingBucket().map(Bucket::hasConsumers).orElse(false)
+              isNamed
                   ? ScopedValue.where(Requester.CURRENT, requester(request))
                       .call(() -> handler.handle(request))
                   : handler.handle(request));

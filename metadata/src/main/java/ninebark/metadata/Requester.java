@@ -14,6 +14,9 @@ public record Requester(
     String requestId,
     Change.Kind creates,
     boolean isReplication) {
-  /** The request that a thread works for, if it concerns a bucket with a change feed. */
+  /**
+   * The request that a thread works for, if it comes from another store or concerns a bucket with a
+   * change feed.
+   */
   public static final ScopedValue<Requester> CURRENT = ScopedValue.newInstance();
 }

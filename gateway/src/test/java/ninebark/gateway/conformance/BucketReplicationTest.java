@@ -22,6 +22,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.Requester;
 import ninebark.metadata.VersionId;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -171,6 +172,23 @@ class BucketReplicationTest {
     http.put(TARGET, rules(arn, ""));
 
     assertThat(http.head(BUCKET + "/in/old").header("x-amz-replication-status")).isEmpty();
+  }
+
+  @Test
+  void a_copy_that_began_before_the_feed_is_known_as_one_of_another_site() throws IOException {
+    http.put(BUCKET + "?versioning", ENABLED);
+
+    var response =
+        http.putSlowly(
+            BUCKET + "/in/key",
+            "text",
+            ReplicaHeader.NAME + ": true",
+            () -> http.put(TARGET, rules(arn, "")));
+
+    assertThat(response.status()).isEqualTo(200);
+    assertThat(store.index.query(new Query.ListChanges(0, bucket("copied").id(), 0, 10)))
+        .map(change -> change.requester().map(Requester::isReplication))
+        .containsExactly(Optional.of(true));
   }
 
   /** Sends delete markers of another store, which are always the same. */

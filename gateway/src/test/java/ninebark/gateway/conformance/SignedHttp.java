@@ -139,6 +139,21 @@ public final class SignedHttp {
     }
   }
 
+  /** Sends a PUT, and runs something when the gateway has asked for its body. */
+  public Response putSlowly(String target, String body, String header, Runnable meanwhile)
+      throws IOException {
+    var bytes = body.getBytes(StandardCharsets.UTF_8);
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(TIMEOUT_MILLIS);
+      var head = head("PUT", target, bytes, header, "expect: 100-continue");
+      socket.getOutputStream().write(head.getBytes(StandardCharsets.ISO_8859_1));
+      socket.getInputStream().skipNBytes("HTTP/1.1 100 Continue\r\n\r\n".length());
+      meanwhile.run();
+      socket.getOutputStream().write(bytes);
+      return read(socket.getInputStream(), false);
+    }
+  }
+
   private String head(String method, String target, byte[] body, String... lines) {
     var given = Headers.builder();
     boolean host = false;
