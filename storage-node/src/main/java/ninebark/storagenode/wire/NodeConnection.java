@@ -141,9 +141,11 @@ final class NodeConnection implements FrameChannel.Endpoint {
   }
 
   /**
-   * Sends a request without waiting for the reply.
+   * Sends a request without waiting, so that its caller can turn to other nodes if this one is
+   * slow.
    *
    * @param into in use until {@code onEnd} is called
+   * @throws DiskTimeoutException if too many requests or bytes are in flight
    */
   void start(
       Message.Request request,
@@ -152,7 +154,7 @@ final class NodeConnection implements FrameChannel.Endpoint {
       Consumer<Optional<IOException>> onEnd)
       throws IOException {
     int bytes = Math.toIntExact(into.byteSize());
-    var call = call(request, bytes, Optional.of(into), deadline, () -> {});
+    var call = call(request, bytes, Optional.of(into), Deadline.after(Duration.ZERO), () -> {});
     startedCalls.put(call.id, deadline);
     call.call.onEnd(
         failure -> {
