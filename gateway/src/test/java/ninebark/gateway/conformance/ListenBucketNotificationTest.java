@@ -116,6 +116,21 @@ class ListenBucketNotificationTest {
   }
 
   @Test
+  void a_client_that_gets_changes_all_the_time_must_connect_again_after_a_change_of_rights()
+      throws Exception {
+    var live = watch(ALL);
+    http.put("/watched/first", "");
+    live.next();
+
+    http.delete("/watched?publicAccessBlock");
+
+    // The store ends the response, or the test does not end in time.
+    do {
+      http.put("/watched/next", "");
+    } while (live.hasNext() && live.next().has("EventName"));
+  }
+
+  @Test
   void bad_requests_are_refused() {
     assertThat(http.get("/watched?events=s3:ObjectAccessed:*").outcome())
         .isEqualTo("501 NotImplemented");
