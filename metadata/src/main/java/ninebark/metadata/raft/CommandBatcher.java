@@ -43,6 +43,10 @@ import ninebark.storagenode.trace.Trace;
  */
 final class CommandBatcher implements AutoCloseable {
   private static final long RETRY_MILLIS = 10;
+
+  /** A call shares no entry with one that gives up so much earlier, because both fail together. */
+  private static final long MAX_SPREAD_NANOS = Duration.ofSeconds(3).toNanos();
+
   private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final IndexLimits config;
@@ -294,7 +298,8 @@ final class CommandBatcher implements AutoCloseable {
     long size = EntryFormat.OVERHEAD_BYTES;
     while (!queue.isEmpty() && commands.size() < IndexLimits.MAX_ENTRY_COMMANDS) {
       int more = EntryFormat.COMMAND_OVERHEAD_BYTES + queue.peek().command.length;
-      if (!commands.isEmpty() && size + more > config.maxEntryBytes()) {
+      boolean isMuchLater = queue.peek().call.deadlineNanos - deadline > MAX_SPREAD_NANOS;
+      if (!commands.isEmpty() && (isMuchLater || size + more > config.maxEntryBytes())) {
         break;
       }
       var queued = queue.remove();

@@ -24,6 +24,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -394,6 +395,8 @@ public record IndexRecovery(
       repeatIdentityChanges(index, inventory, new SnapshotReader(stripes));
       // Renames that were not finished keep their sources, which later writes may have replaced.
       for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
+        // A bucket that is being deleted takes no commands, and one with a source is not empty.
+        var _ = index.submit(new Command.DeleteDocument(open.bucket(), DocumentName.CLOSING));
         var _ =
             index.submit(
                 new Command.EndTransfer(open.bucket(), open.source(), open.upload(), false));

@@ -217,13 +217,13 @@ public final class IndexSnapshots implements AutoCloseable {
       // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a
       // new leader does not wait for its own interval, and a failure is repeated soon.
       boolean isFirst = newest.isEmpty();
-      dueNanos = now + atMostInterval(FIRST_DELAY).toNanos();
       isRequested = false;
       try {
         take();
-        if (!isFirst) {
-          dueNanos = now + config.interval().toNanos();
-        }
+        dueNanos = now + (isFirst ? atMostInterval(FIRST_DELAY) : config.interval()).toNanos();
+      } catch (IOException | RuntimeException failure) {
+        dueNanos = retryNanos();
+        throw failure;
       } finally {
         // Requested snapshots take half of the time at most.
         long end = System.nanoTime();
@@ -234,15 +234,24 @@ public final class IndexSnapshots implements AutoCloseable {
     return pollInterval();
   }
 
+  /** Returns the time of the next attempt. It counts from the end of one, which may take long. */
+  private long retryNanos() {
+    return System.nanoTime() + atMostInterval(FIRST_DELAY).toNanos();
+  }
+
   /** Stores snapshots of the other partitions that are due, as one is that was just created. */
   private void takeOfOthers() throws IOException {
     for (var other : source.others()) {
       long number = numberOf(other);
       long now = System.nanoTime();
       if (other.isLeader() && now - othersDueNanos.getOrDefault(number, now) >= 0) {
-        othersDueNanos.put(number, now + atMostInterval(FIRST_DELAY).toNanos());
-        var _ = take(other);
-        othersDueNanos.put(number, now + config.interval().toNanos());
+        try {
+          var _ = take(other);
+          othersDueNanos.put(number, now + config.interval().toNanos());
+        } catch (IOException | RuntimeException failure) {
+          othersDueNanos.put(number, retryNanos());
+          throw failure;
+        }
       }
     }
   }

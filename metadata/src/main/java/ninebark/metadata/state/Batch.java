@@ -230,7 +230,7 @@ final class Batch {
     // No version of these keys may seem older than one before it.
     state =
         state
-            .at(ended.clock().millis())
+            .at(Math.max(state.clock().millis(), ended.clock().millis()))
             .withLastContent(Math.max(state.lastContent(), ended.lastContent()));
     raiseGcWatermark(ended.gcWatermark());
   }
