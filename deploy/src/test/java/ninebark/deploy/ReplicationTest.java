@@ -403,6 +403,26 @@ class ReplicationTest {
   }
 
   @Test
+  void a_delete_marker_that_a_comparison_cannot_copy_is_counted() throws Exception {
+    here.createBucket(r -> r.bucket(BUCKET));
+    here.putBucketVersioning(
+        r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
+    put(here, "deleted", "text");
+    here.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
+    there.createBucket(r -> r.bucket(BUCKET));
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*",
+          "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::photos/deleted"}]}
+        """;
+    there.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
+
+    run(first, "start", "--to", toSecond.address().toString());
+
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+  }
+
+  @Test
   void a_copy_needs_the_same_kms_key_as_its_original() throws Exception {
     for (var s3 : List.of(here, there)) {
       // Each site creates a default key of its own.

@@ -519,12 +519,14 @@ public sealed interface Command<R extends Reply> {
   /**
    * Marks a version that cannot be copied to another store, and adds a change that says why.
    *
+   * @param target name of the consumer that copies the changes
    * @param failure empty if it was copied later
    */
   record ReportReplication(
       BucketId bucket,
       ObjectKey key,
       VersionSelector version,
+      String target,
       Optional<Change.Detail.NotReplicated> failure)
       implements VersionChange {}
 

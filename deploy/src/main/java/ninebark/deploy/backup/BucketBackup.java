@@ -98,7 +98,7 @@ public final class BucketBackup implements Consumer {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedCopies(index, bucket.id(), arn);
+    this.failed = new FailedCopies(index, bucket.id(), arn, rules);
     this.rules = rules;
     this.kmsKeys = kmsKeys;
     this.own = own;
@@ -354,7 +354,7 @@ public final class BucketBackup implements Consumer {
             version,
             refused.getMessage());
         count.refused().increment();
-        failed.add(info, rule(info.key(), info), refused.reason());
+        failed.add(info, refused.reason());
       }
       return false;
     }

@@ -151,7 +151,7 @@ final class BucketReplica implements Consumer {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedCopies(index, bucket.id(), arn);
+    this.failed = new FailedCopies(index, bucket.id(), arn, rules);
     this.getsKeys = target.takesAll();
     this.rules = rules;
     this.encryption = encryption;
@@ -218,11 +218,23 @@ final class BucketReplica implements Consumer {
    * Gives a version the status FAILED until it is copied. Returns false if it had it, or is gone.
    */
   private boolean markFailed(VersionName version, String reason) throws IOException {
-    boolean isNew = find(version).hit().filter(info -> !FailedCopies.isMarked(info)).isPresent();
+    boolean isNew = find(version).hit().filter(info -> !failed.isMarked(info)).isPresent();
     if (isNew) {
       report(version, reason);
     }
     return isNew;
+  }
+
+  /**
+   * Like {@link #markFailed}, for a version that is not sent again. A delete marker has no status,
+   * so it is reported each time.
+   */
+  private boolean giveUp(VersionName version, String reason) throws IOException {
+    if (find(version) instanceof Query.Lookup.DeleteMarker<ObjectInfo>) {
+      report(version, reason);
+      return true;
+    }
+    return markFailed(version, reason);
   }
 
   private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
@@ -312,7 +324,7 @@ final class BucketReplica implements Consumer {
         // A version of another class may be archived: it must be restored before it can be copied.
         boolean canAdd =
             rule.isPresent()
-                && !FailedCopies.isMarked(info)
+                && !failed.isMarked(info)
                 && info.storageClass().equals(STANDARD)
                 && object.content() instanceof Content.Inline
                 && ObjectEncryption.attributes(info.headers()).isEmpty();
@@ -403,9 +415,10 @@ final class BucketReplica implements Consumer {
         var missing = new LinkedHashSet<>(result.refused());
         missing.addAll(result.missing());
         for (var version : missing) {
-          if (result.replacing().contains(version) && isOtherObject(version)) {
-            markFailed(version(version), OTHER_OBJECT);
-          } else if (version.bytes() > Limits.INLINE_BYTES) {
+          if (result.replacing().contains(version) && !mayReplace(version)) {
+            continue;
+          }
+          if (version.bytes() > Limits.INLINE_BYTES) {
             keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)), refusals)));
           } else {
             together.add(version(version));
@@ -451,6 +464,22 @@ final class BucketReplica implements Consumer {
     return isOther;
   }
 
+  /** Returns false if a comparison must leave a version without an id out, and marks it then. */
+  private boolean mayReplace(ListedVersion version) throws IOException, InterruptedException {
+    try {
+      if (!isOtherObject(version)) {
+        return true;
+      }
+      giveUp(version(version), OTHER_OBJECT);
+    } catch (S3Client.RefusedException refused) {
+      if (!concernsObject(refused)) {
+        throw refused;
+      }
+      giveUp(version(version), refused.reason());
+    }
+    return false;
+  }
+
   /** Returns true if a version would replace an object that was written at the other site. */
   private boolean isOtherObject(ListedVersion version) throws IOException, InterruptedException {
     try {
@@ -461,8 +490,13 @@ final class BucketReplica implements Consumer {
               .isEmpty()
           && !there.header("etag").equals(Optional.of("\"" + version.etag() + "\""));
     } catch (S3Client.RefusedException refused) {
-      // A delete marker is nothing to lose.
-      return refused.status() != NOT_FOUND && refused.status() != METHOD_NOT_ALLOWED;
+      return switch (refused.status()) {
+        // A delete marker is nothing to lose.
+        case NOT_FOUND, METHOD_NOT_ALLOWED -> false;
+        // It needs the key of a client, so it is no copy.
+        case BAD_REQUEST -> true;
+        default -> throw refused;
+      };
     }
   }
 
@@ -487,7 +521,7 @@ final class BucketReplica implements Consumer {
         throw refused;
       }
       if (versions.size() == 1) {
-        if (markFailed(versions.getFirst(), refused.reason())
+        if (giveUp(versions.getFirst(), refused.reason())
             && refusals.incrementAndGet() > MAX_NEW_REFUSALS) {
           throw refused;
         }
@@ -572,7 +606,7 @@ final class BucketReplica implements Consumer {
 
   /** Removes the mark of a version that could not be copied before. */
   private boolean succeed(ObjectInfo info) throws IOException {
-    if (FailedCopies.isMarked(info) && count.refused().sum() > 0) {
+    if (failed.isMarked(info) && count.refused().sum() > 0) {
       count.refused().decrement();
     }
     failed.remove(info);
@@ -654,8 +688,7 @@ final class BucketReplica implements Consumer {
         reason);
     var refused = find(version).hit();
     if (refused.isPresent()) {
-      var rule = rules.ruleFor(arn, version.key().value(), refused.get().tags());
-      failed.add(refused.get(), rule, reason);
+      failed.add(refused.get(), reason);
     }
     count.refused().increment();
   }
@@ -708,7 +741,7 @@ final class BucketReplica implements Consumer {
       }
       return send(info) && succeed(info);
     }
-    if (FailedCopies.isMarked(info)) {
+    if (failed.isMarked(info)) {
       // Another change of it may have been refused.
       updateAll(info, hasAcls());
     }

@@ -1,6 +1,7 @@
 package ninebark.deploy.replicate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
@@ -42,7 +43,10 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BucketReplicaTest {
   private static final AccountId OWNER = new AccountId("owner");
@@ -130,7 +134,40 @@ class BucketReplicaTest {
     assertThat(hasArrived).isCompletedWithValue(true);
   }
 
+  private static Change change(Change.Kind kind, VersionId version) {
+    return new Change(
+        1,
+        kind,
+        KEY,
+        version,
+        Optional.of(new ETag("e")),
+        1,
+        Instant.EPOCH,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {403, 501})
+  void the_deletion_of_an_object_without_an_id_is_not_dropped_while_the_other_site_fails(int status)
+      throws Exception {
+    var deletion = change(Change.Kind.DELETE, VersionId.NULL);
+
+    with(
+        exchange -> {
+          exchange.sendResponseHeaders(status, -1);
+          exchange.close();
+        },
+        replica ->
+            assertThatThrownBy(() -> replica.receive(deletion)).isInstanceOf(IOException.class));
+  }
+
   private void copy(VersionId version, HttpHandler stores) throws Exception {
+    var change = change(Change.Kind.COMPLETE_UPLOAD, version);
+    with(stores, replica -> assertThat(replica.receive(change)).isTrue());
+  }
+
+  private void with(HttpHandler stores, ThrowingConsumer<BucketReplica> test) throws Exception {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", stores);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
@@ -165,18 +202,7 @@ class BucketReplicaTest {
               1,
               new Semaphore(1 << 20),
               new Throttle(0));
-      var change =
-          new Change(
-              1,
-              Change.Kind.COMPLETE_UPLOAD,
-              KEY,
-              version,
-              Optional.of(new ETag("e")),
-              1,
-              Instant.EPOCH,
-              Optional.empty(),
-              Optional.empty());
-      assertThat(replica.receive(change)).isTrue();
+      test.accept(replica);
     } finally {
       server.stop(0);
     }

@@ -428,12 +428,12 @@ public record ObjectRow(Summary summary, Place place, Attributes attributes) {
             headers(), changed, grants(), lock(), annotations(), restore(), accessHistory()));
   }
 
-  /** Returns the object with or without the header for one that cannot be copied. */
-  public ObjectRow withReplication(boolean isPossible) {
+  /** Returns the object with or without the mark that it cannot be copied to a target. */
+  public ObjectRow withReplication(String target, boolean isPossible) {
     var changed = new ArrayList<>(headers());
-    changed.remove(Header.NOT_REPLICATED);
+    changed.remove(Header.notReplicated(target));
     if (!isPossible) {
-      changed.add(Header.NOT_REPLICATED);
+      changed.add(Header.notReplicated(target));
     }
     return with(
         new Attributes(

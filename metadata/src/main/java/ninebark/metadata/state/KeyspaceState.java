@@ -645,7 +645,10 @@ final class KeyspaceState {
       case Command.SetRetention set -> setRetention(stack, existing, set);
       case Command.SetLegalHold set -> setLegalHold(stack, existing, set);
       case Command.ReportReplication report ->
-          rewrite(stack, existing, existing.row().withReplication(report.failure().isEmpty()));
+          rewrite(
+              stack,
+              existing,
+              existing.row().withReplication(report.target(), report.failure().isEmpty()));
       case Command.PutAnnotation put -> putAnnotation(stack, existing, put);
       case Command.DeleteAnnotation delete -> deleteAnnotation(stack, existing, delete);
     };

@@ -378,13 +378,18 @@ class ChangeFeedTest {
     assertThat(index.submit(annotation)).isInstanceOf(Reply.ChangeVersion.Changed.class);
     var failure = new Change.Detail.NotReplicated("rule", "target", Instant.EPOCH, "archived");
     index.submit(
-        new Command.ReportReplication(bucket, key, VersionSelector.CURRENT, Optional.of(failure)));
-    assertThat(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().headers())
-        .contains(Header.NOT_REPLICATED);
+        new Command.ReportReplication(
+            bucket, key, VersionSelector.CURRENT, "target", Optional.of(failure)));
     index.submit(
-        new Command.ReportReplication(bucket, key, VersionSelector.CURRENT, Optional.empty()));
+        new Command.ReportReplication(
+            bucket, key, VersionSelector.CURRENT, "other", Optional.empty()));
     assertThat(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().headers())
-        .doesNotContain(Header.NOT_REPLICATED);
+        .contains(Header.notReplicated("target"));
+    index.submit(
+        new Command.ReportReplication(
+            bucket, key, VersionSelector.CURRENT, "target", Optional.empty()));
+    assertThat(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().headers())
+        .doesNotContain(Header.notReplicated("target"));
     assertThat(changes(bucket, 1))
         .extracting(Change::kind, change -> change.detail().orElseThrow())
         .containsExactly(

@@ -42,7 +42,7 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
       return;
     }
     if (isReadable(S3Operation.HEAD_OBJECT, objectKey)) {
-      writeHeaders(xml, info.get().headers());
+      writeHeaders(xml, Header.shown(info.get().headers()));
     }
     if (!info.get().tags().isEmpty() && isReadable(S3Operation.GET_OBJECT_TAGGING, objectKey)) {
       xml.text("UserTags", ObjectTags.toHeader(info.get().tags()));

@@ -113,7 +113,7 @@ public final class ObjectMetadata {
 
   public static void addTo(Headers.Builder response, List<Header> stored) {
     boolean hasContentType = false;
-    for (var header : stored) {
+    for (var header : Header.shown(stored)) {
       hasContentType |= header.name().equals("content-type");
       response.add(
           header.name(), header.name().startsWith(META) ? rfc2047(header.value()) : header.value());
