@@ -17,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import ninebark.metadata.Command;
@@ -109,6 +111,38 @@ class CommandBatcherTest {
     }
 
     assertThat(entries).hasSize(1);
+  }
+
+  @Test
+  void a_new_command_does_not_share_the_deadline_of_one_that_has_waited_long() throws Exception {
+    var first = new CompletableFuture<EntryOutcome>();
+    var entries = new LinkedBlockingQueue<byte[]>();
+    try (var batcher =
+            batcher(
+                entry -> {
+                  entries.add(entry);
+                  return first.isDone() ? CompletableFuture.completedFuture(done(entry)) : first;
+                });
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var _ = threads.submit(() -> batcher.submit(List.of(COMMAND)));
+      var sent = entries.take();
+      startWaiting(batcher);
+      Thread.sleep(3_100);
+      startWaiting(batcher);
+
+      first.complete(done(sent));
+
+      assertThat(EntryFormat.decode(entries.take()).commands()).hasSize(1);
+    }
+  }
+
+  /** Returns when another thread waits for the reply to a command. */
+  private static void startWaiting(CommandBatcher batcher) throws InterruptedException {
+    var caller =
+        Thread.startVirtualThread(new FutureTask<>(() -> batcher.submit(List.of(COMMAND))));
+    while (caller.getState() == Thread.State.RUNNABLE) {
+      Thread.sleep(1);
+    }
   }
 
   @Test

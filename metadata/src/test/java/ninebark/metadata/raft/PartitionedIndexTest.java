@@ -1369,6 +1369,20 @@ class PartitionedIndexTest {
   }
 
   @Test
+  void a_merge_that_is_finished_after_a_downtime_does_not_set_the_clock_back() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getLast();
+    var group = run.splitAt(bucket, 4);
+    run.partitions.get(group).submit(new Command.EndPartition(group));
+    run.first().now = run.first().now.plusSeconds(7_200);
+
+    run.split.submit(run.striped(bucket.id(), 9, "STANDARD"));
+
+    var clock = run.first().query(new Query.ReadClock());
+    assertThat(clock.correctedAt()).isZero();
+  }
+
+  @Test
   void the_scrubber_learns_of_partitions_that_are_behind() throws Exception {
     var run = new Run(1);
     var from = new KeyPosition(run.buckets.getFirst().id(), Run.key(4));
