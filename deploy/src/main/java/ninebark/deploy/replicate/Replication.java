@@ -27,6 +27,7 @@ import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.s3.feed.Consumer;
 import ninebark.gateway.s3.feed.ConsumerState;
 import ninebark.gateway.s3.feed.Consumers;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.replication.ReplicationTarget;
 import ninebark.gateway.s3.replication.ReplicationTarget.Form;
 import ninebark.gateway.s3.replication.ReplicationTargets;
@@ -36,6 +37,7 @@ import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.background.ClientTraffic;
@@ -282,7 +284,7 @@ public final class Replication implements Consumers {
                     bucket,
                     target,
                     document,
-                    targets::encryptionOf,
+                    this::encryptionOf,
                     owner,
                     connection.client.actingFor(bucket.owner()),
                     cipher,
@@ -296,7 +298,7 @@ public final class Replication implements Consumers {
                     bucket,
                     target,
                     document,
-                    targets::encryptionOf,
+                    this::encryptionOf,
                     owner,
                     folder(connection, target, form),
                     form,
@@ -308,6 +310,14 @@ public final class Replication implements Consumers {
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
     }
+  }
+
+  /** Returns the headers that give a copy the KMS key of an object; none if it has none. */
+  private Headers encryptionOf(ObjectInfo object) {
+    return ObjectEncryption.kmsKey(object.headers())
+        .map(targets::kmsKeyName)
+        .map(ObjectEncryption::withKmsKey)
+        .orElse(Headers.EMPTY);
   }
 
   private static IOException interrupted(InterruptedException stopping) {

@@ -10,19 +10,16 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.error.S3Error;
-import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.ReplicationDocument;
-import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.replication.ReplicationTarget.Form;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
-import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 
@@ -75,12 +72,9 @@ public final class ReplicationTargets {
     return progress;
   }
 
-  /** Returns the headers that give a copy the KMS key of an object; none if it has none. */
-  public Headers encryptionOf(ObjectInfo object) {
-    return ObjectEncryption.kmsKey(object.headers())
-        .map(kmsKeyNames)
-        .map(ObjectEncryption::withKmsKey)
-        .orElse(Headers.EMPTY);
+  /** Returns the name that a KMS key of this store has in other stores. */
+  public String kmsKeyName(String arn) {
+    return kmsKeyNames.apply(arn);
   }
 
   /** Returns the targets of a bucket. */
