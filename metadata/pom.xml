@@ -84,6 +84,7 @@
             <configuration>
               <includes>
                 <include>ninebark/metadata/fixture/**</include>
+                <include>ninebark/metadata/raft/MemoryQueries*</include>
                 <include>ninebark/metadata/raft/SimulatedIndexClient*</include>
               </includes>
             </configuration>
