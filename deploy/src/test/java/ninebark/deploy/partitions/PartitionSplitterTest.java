@@ -181,12 +181,17 @@ class PartitionSplitterTest {
   }
 
   @Test
-  void nothing_is_split_while_a_bucket_is_migrated() throws Exception {
+  void nothing_is_split_while_a_bucket_reads_from_another_store() throws Exception {
     var create =
         new Command.CreateBucket(new BucketName("bucket"), new AccountId("owner"), "us-east-1");
     index.submit(create);
     index.submit(new Command.PutDocument(new BucketId(1), DocumentName.COPYING, ""));
+    index.submit(new Command.PutDocument(new BucketId(1), DocumentName.ORIGIN, ""));
     measure(9, use(101, 0, true));
     assertThat(splits).isEmpty();
+
+    index.submit(new Command.DeleteDocument(new BucketId(1), DocumentName.ORIGIN));
+    measure(9, use(101, 0, true));
+    assertThat(splits).as("while it is only copied").isNotEmpty();
   }
 }
