@@ -5,10 +5,10 @@ import java.util.Optional;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
-import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
+import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.QueryEvaluator;
@@ -18,11 +18,11 @@ import ninebark.metadata.state.QueryEvaluator;
  *
  * @param settings used if this is not the first partition
  */
-public record MemoryQueries(MemoryRows rows, Settings settings) {
+public record MemoryQueries(Rows rows, Settings settings) {
   /** The replica of the first partition on the same server. */
   public interface Settings {
     /** Returns its rows; empty if they may lack acknowledged settings. */
-    Optional<MemoryRows> ifCurrent() throws IOException;
+    Optional<? extends Rows> ifCurrent() throws IOException;
   }
 
   /** Returns the encoded response, which may refer to another partition. */
