@@ -551,7 +551,7 @@ final class BucketReplica implements Consumer {
           if (!concernsObject(refused)) {
             throw refused;
           }
-          report(version(version), refused.reason());
+          markFailed(version(version), refused.reason());
         }
       }
     }
@@ -660,7 +660,7 @@ final class BucketReplica implements Consumer {
       boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
       if (!isReplaced) {
         // Archived, or encrypted with a key that only the client has. It must not stop the others.
-        report(version(version), refused.reason());
+        markFailed(version(version), refused.reason());
       }
       return false;
     }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +30,7 @@ import ninebark.gateway.s3.replication.CopyProgress;
 import ninebark.gateway.s3.replication.ReplicationTarget;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Change;
 import ninebark.metadata.Command;
@@ -37,6 +39,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -54,6 +57,8 @@ class BucketReplicaTest {
 
   private final MemoryIndex index = new MemoryIndex();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final CopyProgress.Count count =
+      new CopyProgress(Instant.EPOCH, List::of).of(new BucketId(1), "any");
   private final Bucket bucket =
       ((Reply.CreateBucket.Created)
               index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "us-east-1")))
@@ -162,6 +167,44 @@ class BucketReplicaTest {
             assertThatThrownBy(() -> replica.receive(deletion)).isInstanceOf(IOException.class));
   }
 
+  @Test
+  void a_version_that_each_comparison_finds_refused_is_counted_and_reported_once()
+      throws Exception {
+    var version = put(1);
+    index.submit(new Command.WatchChanges(bucket.id()));
+
+    with(
+        exchange -> listAndRefuse(exchange, version),
+        replica -> {
+          replica.miss(List.of());
+          replica.miss(List.of());
+        });
+
+    assertThat(count.refused().sum()).isEqualTo(1);
+    assertThat(index.query(new Query.ListChanges(0, bucket.id(), 0, 10)))
+        .extracting(Change::kind)
+        .containsExactly(Change.Kind.FAIL_REPLICATION);
+  }
+
+  /** Both stores. Each lists the version, and refuses all requests for it. */
+  private static void listAndRefuse(HttpExchange exchange, VersionId version) throws IOException {
+    try (exchange) {
+      if (!exchange.getRequestURI().getQuery().contains("versions=")) {
+        exchange.sendResponseHeaders(403, -1);
+        return;
+      }
+      var listing =
+          """
+          <ListVersionsResult><Version><Key>k</Key><VersionId>%s</VersionId><ETag>e</ETag>
+          <Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Version>
+          </ListVersionsResult>
+          """
+              .formatted(version.text());
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write(listing.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
   private void copy(VersionId version, HttpHandler stores) throws Exception {
     var change = change(Change.Kind.COMPLETE_UPLOAD, version);
     with(stores, replica -> assertThat(replica.receive(change)).isTrue());
@@ -198,7 +241,7 @@ class BucketReplicaTest {
               store,
               store,
               new DataCipher(new byte[32]),
-              new CopyProgress(Instant.EPOCH, List::of).of(bucket.id(), target.arn()),
+              count,
               1,
               new Semaphore(1 << 20),
               new Throttle(0));
