@@ -122,7 +122,7 @@ final class BucketReplica implements Consumer {
   private final int parallelCount;
   private final Semaphore memory;
   private final Throttle throttle;
-  private final FailedCopies failed;
+  private final Refusals refusals;
 
   /** True if the other store gets the KMS keys of this one. */
   private final boolean getsKeys;
@@ -151,7 +151,8 @@ final class BucketReplica implements Consumer {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedCopies(index, bucket.id(), arn, rules);
+    this.refusals =
+        new Refusals(bucket.name(), new FailedCopies(index, bucket.id(), arn, rules), count);
     this.getsKeys = target.takesAll();
     this.rules = rules;
     this.encryption = encryption;
@@ -197,10 +198,10 @@ final class BucketReplica implements Consumer {
       if (!concernsObject(refused)) {
         throw refused;
       }
-      if (changes.size() == 1) {
-        markFailed(
-            new VersionName(changes.getFirst().key(), changes.getFirst().version()),
-            refused.reason());
+      var first = changes.getFirst();
+      // Removals have no status, so each attempt would count them again.
+      if (changes.size() == 1 && first.etag().isPresent()) {
+        refusals.add(new VersionName(first.key(), first.version()), refused.reason());
       }
       // It is sent again, but other keys do not wait for it.
       throw new RefusedException(refused.getMessage());
@@ -212,29 +213,6 @@ final class BucketReplica implements Consumer {
     return refused.isOf(other)
         && (refused.status() == BAD_REQUEST || refused.status() == FORBIDDEN)
         && !SIGNATURE_ERRORS.contains(refused.code());
-  }
-
-  /**
-   * Gives a version the status FAILED until it is copied. Returns false if it had it, or is gone.
-   */
-  private boolean markFailed(VersionName version, String reason) throws IOException {
-    boolean isNew = find(version).hit().filter(info -> !failed.isMarked(info)).isPresent();
-    if (isNew) {
-      report(version, reason);
-    }
-    return isNew;
-  }
-
-  /**
-   * Like {@link #markFailed}, for a version that is not sent again. A delete marker has no status,
-   * so it is reported each time.
-   */
-  private boolean giveUp(VersionName version, String reason) throws IOException {
-    if (find(version) instanceof Query.Lookup.DeleteMarker<ObjectInfo>) {
-      report(version, reason);
-      return true;
-    }
-    return markFailed(version, reason);
   }
 
   private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
@@ -324,7 +302,7 @@ final class BucketReplica implements Consumer {
         // A version of another class may be archived: it must be restored before it can be copied.
         boolean canAdd =
             rule.isPresent()
-                && !failed.isMarked(info)
+                && !refusals.contains(info)
                 && info.storageClass().equals(STANDARD)
                 && object.content() instanceof Content.Inline
                 && ObjectEncryption.attributes(info.headers()).isEmpty();
@@ -405,7 +383,7 @@ final class BucketReplica implements Consumer {
     LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
     boolean hasAcls = hasAcls();
     var copied = new AtomicLong();
-    var refusals = new AtomicInteger();
+    var newRefusals = new AtomicInteger();
     try (var keys = new ParallelKeys(parallelCount)) {
       var differences = new Differences(own, other, source);
       var together = new ArrayList<VersionName>();
@@ -419,13 +397,13 @@ final class BucketReplica implements Consumer {
             continue;
           }
           if (version.bytes() > Limits.INLINE_BYTES) {
-            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)), refusals)));
+            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)), newRefusals)));
           } else {
             together.add(version(version));
           }
           if (together.size() == ReplicaArchive.MAX_VERSIONS) {
             var full = List.copyOf(together);
-            keys.start(() -> copied.addAndGet(copyMissing(full, refusals)));
+            keys.start(() -> copied.addAndGet(copyMissing(full, newRefusals)));
             together.clear();
           }
         }
@@ -434,7 +412,7 @@ final class BucketReplica implements Consumer {
           keys.start(() -> updateAll(known, hasAcls));
         }
       }
-      keys.start(() -> copied.addAndGet(copyMissing(together, refusals)));
+      keys.start(() -> copied.addAndGet(copyMissing(together, newRefusals)));
       keys.finish();
     }
     LOG.info(
@@ -458,8 +436,8 @@ final class BucketReplica implements Consumer {
     var here = find(version).hit().map(ListedVersion::of);
     boolean isOther =
         isOtherObject(here.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
-    if (isOther) {
-      markFailed(version, OTHER_OBJECT);
+    if (isOther && here.isPresent()) {
+      refusals.add(version, OTHER_OBJECT);
     }
     return isOther;
   }
@@ -470,12 +448,12 @@ final class BucketReplica implements Consumer {
       if (!isOtherObject(version)) {
         return true;
       }
-      giveUp(version(version), OTHER_OBJECT);
+      refusals.add(version(version), OTHER_OBJECT);
     } catch (S3Client.RefusedException refused) {
       if (!concernsObject(refused)) {
         throw refused;
       }
-      giveUp(version(version), refused.reason());
+      refusals.add(version(version), refused.reason());
     }
     return false;
   }
@@ -509,9 +487,9 @@ final class BucketReplica implements Consumer {
   /**
    * Copies versions that a comparison has found. A few that are refused must not end it.
    *
-   * @param refusals counts the versions that are refused for the first time
+   * @param newRefusals counts the versions that are refused for the first time
    */
-  private int copyMissing(List<VersionName> versions, AtomicInteger refusals)
+  private int copyMissing(List<VersionName> versions, AtomicInteger newRefusals)
       throws IOException, InterruptedException {
     try {
       return copyTogether(versions);
@@ -521,15 +499,15 @@ final class BucketReplica implements Consumer {
         throw refused;
       }
       if (versions.size() == 1) {
-        if (giveUp(versions.getFirst(), refused.reason())
-            && refusals.incrementAndGet() > MAX_NEW_REFUSALS) {
+        if (refusals.add(versions.getFirst(), refused.reason())
+            && newRefusals.incrementAndGet() > MAX_NEW_REFUSALS) {
           throw refused;
         }
         return 0;
       }
       int copied = 0;
       for (var version : versions) {
-        copied += copyMissing(List.of(version), refusals);
+        copied += copyMissing(List.of(version), newRefusals);
       }
       return copied;
     }
@@ -551,7 +529,7 @@ final class BucketReplica implements Consumer {
           if (!concernsObject(refused)) {
             throw refused;
           }
-          markFailed(version(version), refused.reason());
+          refusals.add(version(version), refused.reason());
         }
       }
     }
@@ -606,10 +584,7 @@ final class BucketReplica implements Consumer {
 
   /** Removes the mark of a version that could not be copied before. */
   private boolean succeed(ObjectInfo info) throws IOException {
-    if (failed.isMarked(info) && count.refused().sum() > 0) {
-      count.refused().decrement();
-    }
-    failed.remove(info);
+    refusals.remove(info);
     return true;
   }
 
@@ -660,7 +635,7 @@ final class BucketReplica implements Consumer {
       boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
       if (!isReplaced) {
         // Archived, or encrypted with a key that only the client has. It must not stop the others.
-        markFailed(version(version), refused.reason());
+        refusals.add(version(version), refused.reason());
       }
       return false;
     }
@@ -677,22 +652,6 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  /** Gives up a version. */
-  private void report(VersionName version, String reason) throws IOException {
-    LOG.warn(
-        "replication of bucket {} to {}: version {} of '{}' is not copied: {}",
-        bucket.name(),
-        arn,
-        version.id().text(),
-        version.key(),
-        reason);
-    var refused = find(version).hit();
-    if (refused.isPresent()) {
-      failed.add(refused.get(), reason);
-    }
-    count.refused().increment();
-  }
-
   private boolean delete(ObjectKey key, VersionId id) throws IOException, InterruptedException {
     if (rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesDeletions).isEmpty()) {
       return false;
@@ -706,7 +665,8 @@ final class BucketReplica implements Consumer {
       }
       if (bucket.documents().contains(DocumentName.MFA_DELETE)) {
         // The other bucket has that setting too, and no store has a code.
-        report(new VersionName(key, id), "its deletion needs a code of an MFA device");
+        refusals.addDeletion(
+            new VersionName(key, id), "its deletion needs a code of an MFA device");
         return false;
       }
       // It was locked, which a user with the right to do so has overridden here.
@@ -741,7 +701,7 @@ final class BucketReplica implements Consumer {
       }
       return send(info) && succeed(info);
     }
-    if (failed.isMarked(info)) {
+    if (refusals.contains(info)) {
       // Another change of it may have been refused.
       updateAll(info, hasAcls());
     }
