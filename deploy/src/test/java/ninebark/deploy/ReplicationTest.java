@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -420,6 +422,43 @@ class ReplicationTest {
     run(first, "start", "--to", toSecond.address().toString());
 
     Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+  }
+
+  @ParameterizedTest(name = "to the second store{0}")
+  @ValueSource(strings = {"", "/backup"})
+  void failed_versions_stay_counted_after_a_restart_and_a_comparison_counts_them_anew(String path)
+      throws Exception {
+    var to = toSecond.address() + path;
+    here.createBucket(r -> r.bucket(BUCKET));
+    var deleted = putArchived("deleted");
+    putArchived("kept");
+    replicate(first, "start", "--to", to, "--buckets", BUCKET);
+    awaitFailed("2 versions");
+
+    here.close();
+    first.close();
+    first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
+    here = first.client();
+    putArchived("later");
+    awaitFailed("3 versions");
+
+    here.deleteObject(r -> r.bucket(BUCKET).key("deleted").versionId(deleted));
+    replicate(first, "start", "--to", to, "--buckets", BUCKET);
+    awaitFailed("2 versions");
+  }
+
+  /** Writes an object that cannot be copied, and returns its version id. */
+  private String putArchived(String key) {
+    here.putBucketVersioning(
+        r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
+    return here.putObject(
+            r -> r.bucket(BUCKET).key(key).storageClass(StorageClass.GLACIER),
+            RequestBody.fromString("x"))
+        .versionId();
+  }
+
+  private void awaitFailed(String count) throws Exception {
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains(count + " cannot be copied"));
   }
 
   @Test

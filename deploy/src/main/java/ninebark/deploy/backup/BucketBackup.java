@@ -37,6 +37,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import org.slf4j.Logger;
@@ -98,7 +99,7 @@ public final class BucketBackup implements Consumer {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedCopies(index, bucket.id(), arn, rules);
+    this.failed = new FailedCopies(index, bucket.id(), arn, rules, count.refused());
     this.rules = rules;
     this.kmsKeys = kmsKeys;
     this.own = own;
@@ -141,11 +142,17 @@ public final class BucketBackup implements Consumer {
   public void miss(List<Gap> gaps) throws IOException, InterruptedException {
     LOG.info("backup of bucket {} to {}: comparing both buckets", bucket.name(), arn);
     var copied = new AtomicLong();
+    var refused = new AtomicLong();
     try (var keys = new ParallelKeys(KEYS_IN_PARALLEL)) {
       var here = new KeyListing(own, bucket.name().value(), true);
       for (var key = here.nextKey(); !key.isEmpty(); key = here.nextKey()) {
         var versions = key;
-        keys.start(() -> copied.addAndGet(copyAll(versions)));
+        keys.start(
+            () -> {
+              copied.addAndGet(copyAll(versions));
+              refused.addAndGet(
+                  failed.countMarked(versions.stream().map(BucketBackup::name).toList()));
+            });
       }
       var there = new KeyListing(folder.store(), folder.bucket(), form.prefix(), false);
       for (var key = there.nextKey(); !key.isEmpty(); key = there.nextKey()) {
@@ -157,7 +164,12 @@ public final class BucketBackup implements Consumer {
       }
       keys.finish();
     }
+    count.refused().set(refused.get());
     LOG.info("backup of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
+  }
+
+  private static VersionName name(ListedVersion listed) {
+    return new VersionName(new ObjectKey(listed.key()), VersionId.parse(listed.id()).orElseThrow());
   }
 
   /**
@@ -353,7 +365,6 @@ public final class BucketBackup implements Consumer {
             arn,
             version,
             refused.getMessage());
-        count.refused().increment();
         failed.add(info, refused.reason());
       }
       return false;

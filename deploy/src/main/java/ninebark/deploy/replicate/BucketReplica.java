@@ -152,7 +152,8 @@ final class BucketReplica implements Consumer {
     this.bucket = bucket;
     this.arn = target.arn();
     this.refusals =
-        new Refusals(bucket.name(), new FailedCopies(index, bucket.id(), arn, rules), count);
+        new Refusals(
+            bucket.name(), new FailedCopies(index, bucket.id(), arn, rules, count.refused()));
     this.getsKeys = target.takesAll();
     this.rules = rules;
     this.encryption = encryption;
@@ -384,6 +385,7 @@ final class BucketReplica implements Consumer {
     boolean hasAcls = hasAcls();
     var copied = new AtomicLong();
     var newRefusals = new AtomicInteger();
+    refusals.beginRecount();
     try (var keys = new ParallelKeys(parallelCount)) {
       var differences = new Differences(own, other, source);
       var together = new ArrayList<VersionName>();
@@ -394,16 +396,18 @@ final class BucketReplica implements Consumer {
         missing.addAll(result.missing());
         for (var version : missing) {
           if (result.replacing().contains(version) && !mayReplace(version)) {
+            refusals.recount(List.of(version(version)));
             continue;
           }
           if (version.bytes() > Limits.INLINE_BYTES) {
-            keys.start(() -> copied.addAndGet(copyMissing(List.of(version(version)), newRefusals)));
+            keys.start(
+                () -> copied.addAndGet(copyAndRecount(List.of(version(version)), newRefusals)));
           } else {
             together.add(version(version));
           }
           if (together.size() == ReplicaArchive.MAX_VERSIONS) {
             var full = List.copyOf(together);
-            keys.start(() -> copied.addAndGet(copyMissing(full, newRefusals)));
+            keys.start(() -> copied.addAndGet(copyAndRecount(full, newRefusals)));
             together.clear();
           }
         }
@@ -412,9 +416,10 @@ final class BucketReplica implements Consumer {
           keys.start(() -> updateAll(known, hasAcls));
         }
       }
-      keys.start(() -> copied.addAndGet(copyMissing(together, newRefusals)));
+      keys.start(() -> copied.addAndGet(copyAndRecount(together, newRefusals)));
       keys.finish();
     }
+    refusals.finishRecount();
     LOG.info(
         "replication of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
   }
@@ -484,6 +489,15 @@ final class BucketReplica implements Consumer {
         "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
   }
 
+  private int copyAndRecount(List<VersionName> versions, AtomicInteger newRefusals)
+      throws IOException, InterruptedException {
+    int copied = copyMissing(versions, newRefusals);
+    if (copied < versions.size()) {
+      refusals.recount(versions);
+    }
+    return copied;
+  }
+
   /**
    * Copies versions that a comparison has found. A few that are refused must not end it.
    *
@@ -533,6 +547,7 @@ final class BucketReplica implements Consumer {
         }
       }
     }
+    refusals.recount(versions.stream().map(BucketReplica::version).toList());
   }
 
   /** It is not known which site has the newer lock, so none is weakened. */

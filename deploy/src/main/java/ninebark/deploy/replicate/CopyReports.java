@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import ninebark.gateway.s3.feed.ChangeFeeds;
 import ninebark.gateway.s3.feed.ChangeSender;
 import ninebark.gateway.s3.replication.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminJson;
@@ -34,13 +35,15 @@ final class CopyReports implements AutoCloseable {
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
+  /** True since this process, as the leader, has read the saved counts. Used by the loop. */
+  private boolean hasResumed;
+
   /**
    * State of the copies.
    *
    * @param users copies of users and their rights
    * @param failures the copies that fail, longest first
-   * @param refused numbers of versions that cannot be copied, since the process has started, by
-   *     {@link #key}
+   * @param refused numbers of versions that cannot be copied, by {@link #key}
    */
   record State(
       List<CopiedIdentities.State> users,
@@ -76,13 +79,34 @@ final class CopyReports implements AutoCloseable {
   }
 
   private Duration run() throws IOException {
-    if (isBackgroundLeader.getAsBoolean()) {
-      var state = state();
-      if (!state.equals(read(index))) {
-        var _ = index.submit(new Command.SaveReport(new Report(NAME, AdminJson.write(state))));
-      }
+    if (!isBackgroundLeader.getAsBoolean()) {
+      hasResumed = false;
+      targets.progress().counts().values().forEach(count -> count.refused().forget());
+      return INTERVAL;
+    }
+    var saved = read(index);
+    if (!hasResumed) {
+      resume(saved);
+      hasResumed = true;
+    }
+    var state = state();
+    if (!state.equals(saved)) {
+      var _ = index.submit(new Command.SaveReport(new Report(NAME, AdminJson.write(state))));
     }
     return INTERVAL;
+  }
+
+  /** Takes over the saved counts, except those of deleted buckets and of former targets. */
+  private void resume(State saved) throws IOException {
+    for (var feed : ChangeFeeds.all(index)) {
+      var bucket = feed.bucket().id();
+      for (var consumer : feed.positions().keySet()) {
+        long refused = saved.refused().getOrDefault(key(bucket, consumer), 0L);
+        if (refused > 0) {
+          targets.progress().of(bucket, consumer).refused().resume(refused);
+        }
+      }
+    }
   }
 
   private State state() {
@@ -92,8 +116,11 @@ final class CopyReports implements AutoCloseable {
         .counts()
         .forEach(
             (copy, count) -> {
-              if (count.refused().sum() > 0) {
-                refused.put(copy, count.refused().sum());
+              // The saved report had no number for any count that is not resumed yet.
+              count.refused().resume(0);
+              long sum = count.refused().sum();
+              if (sum > 0) {
+                refused.put(copy, sum);
               }
             });
     var failures =

@@ -1,13 +1,13 @@
 package ninebark.deploy.replicate;
 
 import java.io.IOException;
-import ninebark.gateway.s3.replication.CopyProgress;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import ninebark.gateway.s3.replication.FailedCopies;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.VersionName;
-import ninebark.metadata.VersionSelector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,12 +19,13 @@ final class Refusals {
 
   private final BucketName bucket;
   private final FailedCopies failed;
-  private final CopyProgress.Count count;
 
-  Refusals(BucketName bucket, FailedCopies failed, CopyProgress.Count count) {
+  /** The refused versions that the current comparison has found. */
+  private final LongAdder recounted = new LongAdder();
+
+  Refusals(BucketName bucket, FailedCopies failed) {
     this.bucket = bucket;
     this.failed = failed;
-    this.count = count;
   }
 
   /**
@@ -34,24 +35,24 @@ final class Refusals {
    * @return false if the version had that status already, or is gone
    */
   boolean add(VersionName version, String reason) throws IOException {
-    var exactly = new VersionSelector.Exactly(version.id());
-    var found = failed.index().query(new Query.HeadObject(failed.bucket(), version.key(), exactly));
-    var unmarked = found.hit().filter(info -> !failed.isMarked(info));
-    if (unmarked.isPresent()) {
-      failed.add(unmarked.get(), reason);
-    } else if (!(found instanceof Query.Lookup.DeleteMarker<ObjectInfo>)) {
+    var found = failed.find(version);
+    if (found instanceof Query.Lookup.DeleteMarker<ObjectInfo>) {
+      failed.count().increment();
+      recounted.increment();
+    } else if (found.hit().isEmpty() || !failed.add(found.hit().get(), reason)) {
       return false;
     }
-    report(version, reason);
+    log(version, reason);
     return true;
   }
 
   /** Counts a deletion that is not copied. No version is left that could have a status. */
   void addDeletion(VersionName version, String reason) {
-    report(version, reason);
+    failed.count().increment();
+    log(version, reason);
   }
 
-  private void report(VersionName version, String reason) {
+  private void log(VersionName version, String reason) {
     LOG.warn(
         "replication of bucket {} to {}: version {} of '{}' is not copied: {}",
         bucket,
@@ -59,7 +60,6 @@ final class Refusals {
         version.id().text(),
         version.key(),
         reason);
-    count.refused().increment();
   }
 
   boolean contains(ObjectInfo version) {
@@ -68,9 +68,21 @@ final class Refusals {
 
   /** Removes the status FAILED from a version that is copied now. */
   void remove(ObjectInfo version) throws IOException {
-    if (failed.isMarked(version) && count.refused().sum() > 0) {
-      count.refused().decrement();
-    }
     failed.remove(version);
+  }
+
+  /** Begins to count anew, for a comparison of both buckets. No other changes are copied then. */
+  void beginRecount() {
+    recounted.reset();
+  }
+
+  /** Counts those with the status FAILED among versions that the comparison has finished. */
+  void recount(List<VersionName> versions) throws IOException {
+    recounted.add(failed.countMarked(versions));
+  }
+
+  /** Replaces the count by that of the comparison. */
+  void finishRecount() {
+    failed.count().set(recounted.sum());
   }
 }

@@ -66,7 +66,7 @@ record ReplicationView(
    * @param waiting changes of objects and settings that have not been copied; empty while the whole
    *     bucket is copied
    * @param delaySeconds age of the oldest of them
-   * @param refused versions that cannot be copied, since the server has started
+   * @param refused versions that cannot be copied
    * @param failure why copying fails, if it does
    */
   record Row(

@@ -18,10 +18,14 @@ import ninebark.metadata.BucketId;
 public record CopyProgress(
     Instant since, Supplier<List<ChangeSender.Failure>> failures, Map<String, Count> counts) {
 
-  /** Versions that were copied from one bucket to one target, and those that never can be. */
-  public record Count(LongAdder versions, LongAdder bytes, LongAdder refused) {
+  /**
+   * Versions that were copied from one bucket to one target.
+   *
+   * @param refused the versions that cannot be copied, including those from before the start
+   */
+  public record Count(LongAdder versions, LongAdder bytes, RefusedCount refused) {
     Count() {
-      this(new LongAdder(), new LongAdder(), new LongAdder());
+      this(new LongAdder(), new LongAdder(), new RefusedCount());
     }
 
     public void add(long copiedBytes) {
