@@ -311,7 +311,7 @@ public final class Gateway {
     var notifications =
         new ChangeSender(
             "notifications", new Notifications(index, destinations, clock), index, clock, registry);
-    var feeds = new ChangeFeeds(index, clock);
+    var feeds = new ChangeFeeds(index, clock, registry);
     feeds.add(notifications);
     Optional<HttpServer> website = Optional.empty();
     var address = config.website().listen();

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.record.RecordCodec;
 
 /**
  * State of a bucket's change feed in one partition of the index. A deleted bucket keeps its feed
@@ -42,6 +43,8 @@ public record ChangeFeed(
   /** Beginning of the names of consumers that copy the changes to other stores. */
   public static final String REPLICATION = "arn:minio:replication:";
 
+  private static final RecordCodec<Change> CODEC = RecordCodec.of(Change.class);
+
   /** Returns true if a consumer copies the changes to another store. */
   public static boolean isReplication(String consumer) {
     return consumer.startsWith(REPLICATION);
@@ -49,6 +52,16 @@ public record ChangeFeed(
 
   public ChangeFeed {
     positions = Map.copyOf(positions);
+  }
+
+  /** Returns the bytes that a change takes in a row of the index, before compression. */
+  public static int storedBytes(Change change) {
+    return CODEC.encode(change).length;
+  }
+
+  /** Returns the number of changes that the feed keeps. */
+  public long keptCount() {
+    return last - removed;
   }
 
   /** Returns the number of the partition. */

@@ -1,10 +1,13 @@
 package ninebark.gateway.s3.feed;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +28,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 public final class ChangeFeeds implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final int FEEDS_PER_PAGE = 500;
+  private static final int SAMPLE_COUNT = 50;
   private static final long REMOVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Index index;
@@ -32,16 +36,22 @@ public final class ChangeFeeds implements AutoCloseable {
   private final List<ChangeSender> senders = new CopyOnWriteArrayList<>();
   private final BackgroundLoop loop;
 
+  private volatile long keptBytes;
+
   /** Read and written by the loop. */
   private long removedOldNanos = System.nanoTime();
 
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
-  public ChangeFeeds(Index index, InstantSource clock) {
+  public ChangeFeeds(Index index, InstantSource clock, MeterRegistry meters) {
     this.index = index;
     this.clock = clock;
     loop = new BackgroundLoop("change feeds", INTERVAL, this::fail, this::run);
+    Gauge.builder("ninebark.feeds.bytes", this, feeds -> feeds.keptBytes)
+        .description(
+            "Size of the changes that the index keeps for receivers, estimated from a sample")
+        .register(meters);
   }
 
   /** Adds a sender, which is closed with the feeds. */
@@ -65,6 +75,7 @@ public final class ChangeFeeds implements AutoCloseable {
   private Duration run() throws IOException {
     if (!isBackgroundLeader.getAsBoolean()) {
       senders.forEach(ChangeSender::pause);
+      keptBytes = 0;
       return INTERVAL;
     }
     var feeds = all(index);
@@ -88,7 +99,26 @@ public final class ChangeFeeds implements AutoCloseable {
             index.submit(new Command.SaveReceived(feed.partition(), feed.bucket().id(), Map.of()));
       }
     }
+    keptBytes = estimateBytes(feeds);
     return INTERVAL;
+  }
+
+  /**
+   * Estimates the bytes of all kept changes by the oldest changes of the longest feed. The index
+   * limits feeds by their number of changes, and does not count their bytes.
+   */
+  private long estimateBytes(List<ChangeFeed> feeds) throws IOException {
+    long keptCount = feeds.stream().mapToLong(ChangeFeed::keptCount).sum();
+    if (keptCount == 0) {
+      return 0;
+    }
+    var longest = Collections.max(feeds, Comparator.comparingLong(ChangeFeed::keptCount));
+    var sample =
+        index.query(
+            new Query.ListChanges(
+                longest.partition(), longest.bucket().id(), longest.removed(), SAMPLE_COUNT));
+    return Math.round(
+        keptCount * sample.stream().mapToInt(ChangeFeed::storedBytes).average().orElse(0));
   }
 
   /** Returns the feeds of all buckets in all partitions. */
