@@ -72,14 +72,27 @@ final class CommandReplay {
     record Refused(String reason) implements Result {}
   }
 
-  /**
-   * @param clock set to the creation time of each replayed content
-   */
-  CommandReplay(Index index, ClusterMap map, Stripes stripes, Consumer<Instant> clock) {
+  private CommandReplay(Index index, ClusterMap map, Stripes stripes, Consumer<Instant> clock) {
     this.index = index;
     this.stripes = stripes;
     this.clock = clock;
     map.groups().forEach(group -> groups.add(group.id()));
+  }
+
+  /**
+   * Begins a replay. It cancels the unfinished deletions of buckets, as any request for their
+   * objects would, because such buckets take no commands.
+   *
+   * @param clock set to the creation time of each replayed content
+   */
+  static CommandReplay begin(Index index, ClusterMap map, Stripes stripes, Consumer<Instant> clock)
+      throws IOException {
+    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+      if (bucket.isClosing()) {
+        var _ = index.submit(new Command.DeleteDocument(bucket.id(), DocumentName.CLOSING));
+      }
+    }
+    return new CommandReplay(index, map, stripes, clock);
   }
 
   List<Item> restored() {
@@ -184,10 +197,6 @@ final class CommandReplay {
       }
       buckets.put(original, new RestoredBucket(original, name));
       removeQuotas(found.get());
-      if (found.get().isClosing()) {
-        // This write has cancelled the deletion of the bucket.
-        var _ = index.submit(new Command.DeleteDocument(original, DocumentName.CLOSING));
-      }
       return new Result.Restored("bucket");
     }
     return switch (index.submit(create)) {

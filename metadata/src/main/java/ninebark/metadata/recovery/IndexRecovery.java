@@ -24,7 +24,6 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
-import ninebark.metadata.DocumentName;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -393,15 +392,13 @@ public record IndexRecovery(
                   stripe.owner().bucket() != SnapshotNames.OWNER_BUCKET
                       && !known.contains(stripe.extent().stripe()));
       repeatIdentityChanges(index, inventory, new SnapshotReader(stripes));
+      var replay = CommandReplay.begin(index, map, stripes, clock::set);
       // Renames that were not finished keep their sources, which later writes may have replaced.
       for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
-        // A bucket that is being deleted takes no commands, and one with a source is not empty.
-        var _ = index.submit(new Command.DeleteDocument(open.bucket(), DocumentName.CLOSING));
         var _ =
             index.submit(
                 new Command.EndTransfer(open.bucket(), open.source(), open.upload(), false));
       }
-      var replay = new CommandReplay(index, map, stripes, clock::set);
       for (var incomplete : found.incomplete()) {
         replay.addIncomplete(incomplete);
       }

@@ -81,7 +81,7 @@ class CommandReplayTest {
     try (var writer = stripes.write(owner, Scheme.rs(6, 2))) {
       writer.write(ByteBuffer.wrap(new byte[9]));
       var extents = writer.finish();
-      var replay = new CommandReplay(index, stripes.map(), stripes, _ -> {});
+      var replay = CommandReplay.begin(index, stripes.map(), stripes, _ -> {});
       replay.replay(
           new ContentAssembler.CompleteContent(
               bucket.id().value(),
