@@ -100,14 +100,11 @@ public final class IndexSnapshots implements AutoCloseable {
   private final BackgroundLoop loop;
   private boolean isNewestKnown;
 
-  /** Time at which the next snapshot is due. Used by the worker only, as is the next field. */
-  private long dueNanos;
+  /** Time of the next snapshot, by partition. Used by the worker only, as is the next field. */
+  private final Map<Long, Long> dueNanos = new HashMap<>();
 
   /** Time from which on a requested snapshot may begin. */
   private long earliestNanos;
-
-  /** The same as {@link #dueNanos} for the other partitions, by their numbers. */
-  private final Map<Long, Long> othersDueNanos = new HashMap<>();
 
   private volatile boolean isRequested;
   private volatile Optional<Instant> newest = Optional.empty();
@@ -206,24 +203,21 @@ public final class IndexSnapshots implements AutoCloseable {
     long now = System.nanoTime();
     if (!isNewestKnown) {
       isNewestKnown = true;
-      dueNanos = now + atMostInterval(FIRST_DELAY).toNanos();
+      dueNanos.put(0L, now + atMostInterval(FIRST_DELAY).toNanos());
       earliestNanos = now;
       findNewest();
       if (newest.isEmpty()) {
-        dueNanos = now + atMostInterval(NEW_STORE_DELAY).toNanos();
+        dueNanos.put(0L, now + atMostInterval(NEW_STORE_DELAY).toNanos());
       }
-    } else if ((now - dueNanos >= 0 || (isRequested && now - earliestNanos >= 0))
+    } else if ((now - dueNanos.get(0L) >= 0 || (isRequested && now - earliestNanos >= 0))
         && source.isLeader()) {
       // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a
       // new leader does not wait for its own interval, and a failure is repeated soon.
       boolean isFirst = newest.isEmpty();
       isRequested = false;
       try {
-        take();
-        dueNanos = now + (isFirst ? atMostInterval(FIRST_DELAY) : config.interval()).toNanos();
-      } catch (IOException | RuntimeException failure) {
-        dueNanos = retryNanos();
-        throw failure;
+        takeAndPlan(
+            source, now + (isFirst ? atMostInterval(FIRST_DELAY) : config.interval()).toNanos());
       } finally {
         // Requested snapshots take half of the time at most.
         long end = System.nanoTime();
@@ -234,24 +228,25 @@ public final class IndexSnapshots implements AutoCloseable {
     return pollInterval();
   }
 
-  /** Returns the time of the next attempt. It counts from the end of one, which may take long. */
-  private long retryNanos() {
-    return System.nanoTime() + atMostInterval(FIRST_DELAY).toNanos();
+  /** Stores a snapshot, and sets the time of the next one: this time, or soon after a failure. */
+  private void takeAndPlan(Source partition, long nextNanos) throws IOException {
+    long number = numberOf(partition);
+    try {
+      var _ = number == 0 ? take() : take(partition);
+      dueNanos.put(number, nextNanos);
+    } catch (IOException | RuntimeException failure) {
+      // The pause counts from the end of the attempt, which may take long.
+      dueNanos.put(number, System.nanoTime() + atMostInterval(FIRST_DELAY).toNanos());
+      throw failure;
+    }
   }
 
   /** Stores snapshots of the other partitions that are due, as one is that was just created. */
   private void takeOfOthers() throws IOException {
     for (var other : source.others()) {
-      long number = numberOf(other);
       long now = System.nanoTime();
-      if (other.isLeader() && now - othersDueNanos.getOrDefault(number, now) >= 0) {
-        try {
-          var _ = take(other);
-          othersDueNanos.put(number, now + config.interval().toNanos());
-        } catch (IOException | RuntimeException failure) {
-          othersDueNanos.put(number, retryNanos());
-          throw failure;
-        }
+      if (other.isLeader() && now - dueNanos.getOrDefault(numberOf(other), now) >= 0) {
+        takeAndPlan(other, now + config.interval().toNanos());
       }
     }
   }
