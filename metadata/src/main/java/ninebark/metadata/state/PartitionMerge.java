@@ -109,7 +109,7 @@ public final class PartitionMerge {
     for (var row : next.all(Family.COMPLETED, START)) {
       batch.rows().put(Family.COMPLETED, row.key(), row.value());
     }
-    takeGarbage();
+    forEachRow(next, Family.GARBAGE, this::takeGarbage);
     GarbageQueue.takeMarks(batch, next);
     takeCounters();
     QuotaShares.revokeAll(batch.rows());
@@ -156,11 +156,12 @@ public final class PartitionMerge {
     }
   }
 
-  private void takeGarbage() throws IOException {
+  /** Visits all rows of a family, and writes the changes after each page. */
+  private void forEachRow(Rows from, Family family, Consumer<Row> visit) throws IOException {
     int count = 0;
-    try (var walk = next.scan(Family.GARBAGE, START, END)) {
+    try (var walk = from.scan(family, START, END)) {
       for (; walk.isValid(); walk.next()) {
-        takeGarbage(walk.row());
+        visit.accept(walk.row());
         if (++count % PAGE == 0) {
           write();
         }
@@ -217,7 +218,7 @@ public final class PartitionMerge {
     write();
     takeNewerVersioning();
     addObjects();
-    takeGarbage();
+    forEachRow(next, Family.GARBAGE, this::takeGarbage);
     addFeeds(boundsOfNext);
     for (var row : next.all(Family.SYSTEM, RowKeys.tieredBuckets())) {
       if (isTaken(RowKeys.tieredBucketOf(row.key()))) {
@@ -266,19 +267,15 @@ public final class PartitionMerge {
   }
 
   private void add(Family family, Consumer<Row> take) throws IOException {
-    int count = 0;
-    try (var walk = ownOfNext.scan(family, START, END)) {
-      for (; walk.isValid(); walk.next()) {
-        var row = walk.row();
-        if (isTaken(new BucketId(RowKeys.idOf(row.key())))) {
-          take.accept(row);
-          batch.rows().put(family, row.key(), row.value());
-        }
-        if (++count % PAGE == 0) {
-          write();
-        }
-      }
-    }
+    forEachRow(
+        ownOfNext,
+        family,
+        row -> {
+          if (isTaken(new BucketId(RowKeys.idOf(row.key())))) {
+            take.accept(row);
+            batch.rows().put(family, row.key(), row.value());
+          }
+        });
     write();
   }
 
