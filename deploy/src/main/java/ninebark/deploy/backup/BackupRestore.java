@@ -30,6 +30,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.s3.parameter.ReplicationStatus;
 import ninebark.gateway.services.minio.MinioArchive;
 import ninebark.metadata.AccountId;
 
@@ -294,7 +295,10 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     }
 
     private static boolean isCopy(S3Client.Response<?> version) {
-      return version.header("x-amz-replication-status").filter("REPLICA"::equals).isPresent();
+      return version
+          .header(ReplicationStatus.HEADER)
+          .filter(ReplicationStatus.REPLICA::equals)
+          .isPresent();
     }
 
     /** Returns what reads the original bytes. */
