@@ -2,8 +2,8 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.util.Optional;
-import java.util.OptionalLong;
 import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ChangeFeed;
@@ -44,14 +44,18 @@ public final class ReplicationStatus {
     if (rules.isEmpty() || feed.isEmpty()) {
       return Optional.empty();
     }
-    var slowest = OptionalLong.empty();
-    for (var position : feed.get().positions().entrySet()) {
-      var rule = rules.get().ruleFor(position.getKey(), object.key().value(), object.tags());
-      if (rule.isPresent()
-          && (rule.get().copiesExisting() || !isOlderThanRules(backend, bucket, object))) {
-        slowest = OptionalLong.of(Math.min(slowest.orElse(Long.MAX_VALUE), position.getValue()));
-      }
-    }
+    var selecting =
+        feed.get().positions().keySet().stream()
+            .flatMap(arn -> rules.get().ruleFor(arn, object.key().value(), object.tags()).stream())
+            .toList();
+    boolean isOld =
+        !selecting.stream().allMatch(Rule::copiesExisting)
+            && isOlderThanRules(backend, bucket, object);
+    var slowest =
+        selecting.stream()
+            .filter(rule -> rule.copiesExisting() || !isOld)
+            .mapToLong(rule -> feed.get().positions().get(rule.destination()))
+            .min();
     if (slowest.isEmpty()) {
       return Optional.empty();
     }
