@@ -56,9 +56,6 @@ final class KeyspaceState {
   private final Batch batch;
   private final Draft rows;
 
-  /** The source, if the current command completes a rename from another partition. */
-  private Optional<ObjectInfo> renamed = Optional.empty();
-
   KeyspaceState(Batch batch) {
     this.batch = batch;
     this.rows = batch.rows();
@@ -68,6 +65,14 @@ final class KeyspaceState {
    * @param requester for the bucket's change feed
    */
   Reply evaluate(Command.Keyspace<?> command, Optional<Requester> requester) {
+    return evaluate(command, requester, Optional.empty());
+  }
+
+  /**
+   * @param renamed the source, if the command completes a rename from another partition
+   */
+  private Reply evaluate(
+      Command.Keyspace<?> command, Optional<Requester> requester, Optional<ObjectInfo> renamed) {
     var refusal = PartitionState.refusal(batch, command);
     if (refusal.isPresent()) {
       return refusal.get();
@@ -79,18 +84,16 @@ final class KeyspaceState {
             bucket ->
                 isLimited(command) && hasQuota(bucket)
                     ? evaluateWithinQuota(bucket, command)
-                    : evaluate(bucket, command))
+                    : evaluate(bucket, command, renamed))
         .orElseGet(() -> noSuchBucket(command));
   }
 
   Reply evaluateTransferred(Command.Transferred transferred) {
     batch.setTransfer(true);
-    renamed = transferred.source();
     try {
-      return evaluate(transferred.command(), transferred.requester());
+      return evaluate(transferred.command(), transferred.requester(), transferred.source());
     } finally {
       batch.setTransfer(false);
-      renamed = Optional.empty();
     }
   }
 
@@ -153,7 +156,7 @@ final class KeyspaceState {
   /** Applies the command, and drops its changes if they exceed a quota. */
   private Reply evaluateWithinQuota(Bucket bucket, Command.Keyspace<?> command) {
     var attempt = batch.attempt(bucket.id());
-    var reply = new KeyspaceState(attempt).evaluate(bucket, command);
+    var reply = new KeyspaceState(attempt).evaluate(bucket, command, Optional.empty());
     if (batch.isPartition()) {
       // A renamed object needs no more room, and its source gives up what it had.
       boolean isMove = batch.isTransfer() && bucket.versioning() == Versioning.OFF;
@@ -212,7 +215,7 @@ final class KeyspaceState {
     };
   }
 
-  private Reply evaluate(Bucket bucket, Command.Keyspace<?> command) {
+  private Reply evaluate(Bucket bucket, Command.Keyspace<?> command, Optional<ObjectInfo> renamed) {
     return switch (command) {
       case Command.PutObject put -> putObject(bucket, put);
       case Command.DeleteObject delete -> deleteObject(bucket, delete);
@@ -224,7 +227,7 @@ final class KeyspaceState {
       case Command.VersionChange change -> change(bucket, change);
       case Command.CreateUpload create -> createUpload(bucket, create);
       case Command.PutPart put -> putPart(bucket, put);
-      case Command.CompleteUpload complete -> completeUpload(bucket, complete);
+      case Command.CompleteUpload complete -> completeUpload(bucket, complete, renamed);
       case Command.AbortUpload abort -> abortUpload(abort);
       case Command.Expire expire -> Expiry.evaluate(batch, bucket, expire);
       case Command.RestoreObject restore -> restoreObject(bucket, restore);
@@ -791,7 +794,8 @@ final class KeyspaceState {
     return new Reply.PutPart.Stored(batch.now());
   }
 
-  private Reply.CompleteUpload completeUpload(Bucket bucket, Command.CompleteUpload complete) {
+  private Reply.CompleteUpload completeUpload(
+      Bucket bucket, Command.CompleteUpload complete, Optional<ObjectInfo> renamed) {
     var uploadKey = RowKeys.upload(complete.bucket(), complete.key(), complete.upload());
     var open = rows.get(Family.UPLOADS, uploadKey);
     if (open.isEmpty()) {
