@@ -77,13 +77,13 @@ record Handlers(
       if (isCopy) {
         authorizer.authorizeSender(request, ImportHeaders.ACTION);
       }
-      // The bucket may get a feed while a copy arrives, which must not look like a change made
-      // here.
-      boolean isNamed = isCopy || request.existingBucket().map(Bucket::hasConsumers).orElse(false);
+      // The bucket may get a feed while a copy arrives, which must not look like a local change.
+      boolean needsRequester =
+          isCopy || request.existingBucket().map(Bucket::hasConsumers).orElse(false);
       return Responses.asClient(
           request.principal().client(),
           () ->
-              isNamed
+              needsRequester
                   ? ScopedValue.where(Requester.CURRENT, requester(request))
                       .call(() -> handler.handle(request))
                   : handler.handle(request));
