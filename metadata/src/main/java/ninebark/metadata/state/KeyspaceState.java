@@ -838,7 +838,8 @@ final class KeyspaceState {
                 upload.tags(),
                 upload.grants(),
                 lock(upload.lock(), complete.imported(), bucket));
-        var stored = renamed.map(source -> Transfers.like(source, batch, bucket, row)).orElse(row);
+        var stored =
+            renamed.map(source -> Transfers.asRenamed(source, batch, bucket, row)).orElse(row);
         var version = push(stack, stored, complete.imported(), current);
         rows.delete(Family.UPLOADS, uploadKey);
         var modified = complete.imported().map(ImportedVersion::lastModified).orElseGet(batch::now);

@@ -106,7 +106,7 @@ final class Transfers {
   }
 
   /** Returns the row of a completed upload as a rename within one partition would leave it. */
-  static ObjectRow like(ObjectInfo source, Batch batch, Bucket bucket, ObjectRow completed) {
+  static ObjectRow asRenamed(ObjectInfo source, Batch batch, Bucket bucket, ObjectRow completed) {
     var row = completed.withAccessHistory(source.accessHistory());
     if (source.partCount() == 0 && row.place() instanceof ObjectRow.Place.Parts(long content, _)) {
       row = row.withPlace(withoutParts(batch, content));
