@@ -69,7 +69,7 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
             .findBucket(target.bucket())
             .orElseThrow(() -> RequestAuthorizer.noSuchBucket(target.bucket()));
     if (!target.owner().map(into.owner()::isNamed).orElse(true)) {
-      throw S3Error.ACCESS_DENIED.because("It belongs to another account");
+      throw S3Error.ACCESS_DENIED.because("Bucket " + into.name() + " belongs to another account");
     }
     if (key.getBytes(StandardCharsets.UTF_8).length > ObjectKey.MAX_BYTES) {
       throw S3Error.KEY_TOO_LONG.exception();
