@@ -5,9 +5,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * An HTTP header that is stored with an object and returned byte for byte: {@code Content-Type},
- * {@code Cache-Control} and others, and user metadata with lower-case names, {@code x-amz-meta-*}.
- * Each char of the value is one byte of the HTTP header.
+ * An HTTP header that is stored with an object: {@code Content-Type}, {@code Cache-Control} and
+ * others, and user metadata with lower-case names, {@code x-amz-meta-*}. Each char of the value is
+ * one byte of the HTTP header.
+ *
+ * <p>Clients get each header byte for byte, except the {@linkplain #notReplicated marks} of failed
+ * copies: see {@link #shown}.
  */
 public record Header(String name, String value) {
   private static final Header FAILED = new Header("x-amz-replication-status", "FAILED");

@@ -292,7 +292,8 @@ final class CommandBatcher implements AutoCloseable {
   }
 
   private InFlightEntry pack() {
-    // For the same reason, the entry is not sent again after the first deadline of its calls.
+    // The entry is not sent again after the first deadline of its calls. That caller has got a
+    // failure then, and may have written something newer, which the late entry would replace.
     long deadline = queue.peek().call.deadlineNanos;
     var commands = new ArrayList<QueuedCommand>();
     long size = EntryFormat.OVERHEAD_BYTES;
