@@ -13,6 +13,10 @@ import ninebark.deploy.s3.ListedVersion;
  *
  * <p>A backup has its copies in the order in which they became current. So a version follows newer
  * ones again if these were deleted for good. The store sorts versions by their times instead.
+ *
+ * <p>Example: A is written at 10:00 and B at 11:00. At 12:00, B is deleted for good, so the backup
+ * has A, B, A. With their original times, B would hide A. So the plan adds a version with the bytes
+ * of A and the time 12:00.
  */
 final class RestorePlan {
   /**
