@@ -426,7 +426,7 @@ class ReplicationTest {
 
   @ParameterizedTest(name = "to the second store{0}")
   @ValueSource(strings = {"", "/backup"})
-  void failed_versions_stay_counted_after_a_restart_and_a_comparison_counts_them_anew(String path)
+  void failed_versions_stay_counted_after_a_restart_and_a_comparison_corrects_the_count(String path)
       throws Exception {
     var to = toSecond.address() + path;
     here.createBucket(r -> r.bucket(BUCKET));

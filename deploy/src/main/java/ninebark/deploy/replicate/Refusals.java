@@ -71,7 +71,7 @@ final class Refusals {
     failed.remove(version);
   }
 
-  /** Begins to count anew, for a comparison of both buckets. No other changes are copied then. */
+  /** Begins a new count, for a comparison of both buckets. No other changes are copied then. */
   void beginRecount() {
     recounted.reset();
   }
