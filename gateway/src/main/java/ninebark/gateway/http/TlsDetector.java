@@ -1,11 +1,14 @@
 package ninebark.gateway.http;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SniHandler;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -39,12 +42,7 @@ final class TlsDetector extends ByteToMessageDecoder {
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
     if (in.getUnsignedByte(in.readerIndex()) == HANDSHAKE) {
-      ctx.pipeline()
-          .replace(
-              this,
-              null,
-              new SniHandler(
-                  certificates.byHost(), MAX_CLIENT_HELLO_BYTES, HANDSHAKE_TIMEOUT_MILLIS));
+      ctx.pipeline().replace(this, null, new CertificateChoice(certificates));
     } else {
       var request =
           in.toString(
@@ -54,6 +52,21 @@ final class TlsDetector extends ByteToMessageDecoder {
       in.skipBytes(in.readableBytes());
       ctx.writeAndFlush(ByteBufUtil.writeAscii(ctx.alloc(), response(request)))
           .addListener(ChannelFutureListener.CLOSE);
+    }
+  }
+
+  /** Starts TLS with the certificate for the host name that the client asks for. */
+  private static final class CertificateChoice extends SniHandler {
+    CertificateChoice(ServerCertificates certificates) {
+      super(certificates.byHost(), MAX_CLIENT_HELLO_BYTES, HANDSHAKE_TIMEOUT_MILLIS);
+    }
+
+    @Override
+    protected SslHandler newSslHandler(SslContext context, ByteBufAllocator allocator) {
+      var tls = super.newSslHandler(context, allocator);
+      // Encrypts each piece into one buffer, instead of one buffer for each record of 16 KiB.
+      tls.setWrapDataSize(0);
+      return tls;
     }
   }
 

@@ -67,6 +67,8 @@ final class FrameChannel extends ChannelInboundHandlerAdapter {
     channel.config().setAllocator(PooledByteBufAllocator.DEFAULT);
     if (tls.isPresent()) {
       tls.get().setHandshakeTimeoutMillis(OPEN_TIMEOUT.toMillis());
+      // Encrypts each shard into one buffer, instead of one buffer for each record of 16 KiB.
+      tls.get().setWrapDataSize(0);
       channel.pipeline().addLast(tls.get());
     }
     channel.pipeline().addLast(frames);
