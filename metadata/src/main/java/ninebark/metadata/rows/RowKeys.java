@@ -37,6 +37,8 @@ import ninebark.storagenode.StripeId;
  *            "P" group(16)                                  a partition that has ended, and was taken
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
+ *            "trimmed"                                      no rows of other partitions are left
+ *            "X" family(1) first-key                        how far this range of rows is trimmed
  * BUCKETS    "n" name                                       root: the bucket
  *            "o" owner 00 name                              root: buckets of an owner
  *            "i" bucket(8)                                  keyspace: its copy of the bucket
@@ -211,6 +213,21 @@ public final class RowKeys {
   /** Returns the group of {@link #takenPartition}. */
   public static UUID takenGroupOf(byte[] key) {
     return submitterOf(key);
+  }
+
+  public static byte[] trimPositions() {
+    return ascii("X");
+  }
+
+  /**
+   * @param from the first key of a range of rows that belong to another partition
+   */
+  public static byte[] trimPosition(Family family, byte[] from) {
+    return ByteBuffer.allocate(2 + from.length)
+        .put(trimPositions())
+        .put((byte) family.ordinal())
+        .put(from)
+        .array();
   }
 
   // BUCKETS

@@ -199,7 +199,7 @@ final class Batch {
     saveBounds(RowKeys.SPLIT, new PartitionBounds(Optional.of(next), before.next()));
     var after = new PartitionBounds(before.own(), Optional.of(next));
     saveBounds(RowKeys.PARTITION, after);
-    draft.delete(Family.SYSTEM, RowKeys.TRIMMED);
+    PartitionTrim.restart(draft);
     bounds = Optional.of(after);
     state = state.withLastPartition(Math.max(state.lastPartition(), next.number()));
   }

@@ -62,6 +62,13 @@ final class PartitionTrim {
     return new Reply.TrimPartition(trim.left > 0);
   }
 
+  /** Forgets what was trimmed, because a split has changed the range. */
+  static void restart(Draft rows) {
+    rows.delete(Family.SYSTEM, RowKeys.TRIMMED);
+    rows.all(Family.SYSTEM, RowKeys.trimPositions())
+        .forEach(position -> rows.delete(Family.SYSTEM, position.key()));
+  }
+
   /** Returns true unless the rows still contain keys of another partition. */
   static boolean isDone(Rows rows) {
     return IndexState.of(rows).lastPartition() == 0
@@ -99,10 +106,20 @@ final class PartitionTrim {
   }
 
   private void remove(Family family, byte[] from, byte[] until, Consumer<Row> release) {
-    for (var row : rows.first(left, family, from, until)) {
+    if (left == 0) {
+      return;
+    }
+    // RocksDB would step over all rows that were removed so far, while other entries wait.
+    var at = RowKeys.trimPosition(family, from);
+    var position = rows.get(Family.SYSTEM, at).map(row -> RecordRow.TRIM_POSITION.decode(at, row));
+    var found = rows.first(left, family, position.orElse(from), until);
+    for (var row : found) {
       release.accept(row);
       rows.delete(family, row.key());
       left--;
+    }
+    if (!found.isEmpty()) {
+      rows.put(Family.SYSTEM, at, RecordRow.TRIM_POSITION.encode(at, found.getLast().key()));
     }
   }
 

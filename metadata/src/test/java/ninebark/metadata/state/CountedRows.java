@@ -13,6 +13,7 @@ final class CountedRows implements Rows {
   private final Rows rows;
   private final List<byte[]> versionWalks = new ArrayList<>();
   private final List<byte[]> objectWalkEnds = new ArrayList<>();
+  private final List<byte[]> objectWalks = new ArrayList<>();
   private long touched;
 
   CountedRows(Rows rows) {
@@ -26,6 +27,11 @@ final class CountedRows implements Rows {
   /** Returns the first keys of scans over versions. */
   List<byte[]> versionWalks() {
     return versionWalks;
+  }
+
+  /** Returns the first keys of scans over current objects. */
+  List<byte[]> objectWalks() {
+    return objectWalks;
   }
 
   /** Returns the ends of scans over current objects. */
@@ -52,6 +58,7 @@ final class CountedRows implements Rows {
       versionWalks.add(from);
     }
     if (family == Family.OBJECTS) {
+      objectWalks.add(from);
       objectWalkEnds.add(until);
     }
     var walk = rows.scan(family, from, until);

@@ -17,10 +17,12 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.KeyPosition;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.PartInfo;
+import ninebark.metadata.Partition;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
@@ -33,6 +35,7 @@ import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Envelope;
+import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
@@ -56,7 +59,12 @@ class VersionCostTest {
   private long serial;
 
   /** Cost of one log entry. */
-  private record Cost(Object reply, long touched, long written, List<byte[]> versionWalks) {}
+  private record Cost(
+      Object reply,
+      long touched,
+      long written,
+      List<byte[]> versionWalks,
+      List<byte[]> objectWalks) {}
 
   private Cost submit(Command<?> command) {
     return submitAll(List.of(command));
@@ -76,7 +84,11 @@ class VersionCostTest {
     evaluated.changes().forEach((family, key, value) -> written.incrementAndGet());
     rows.write(evaluated.changes());
     return new Cost(
-        evaluated.replies().getLast(), counted.touched(), written.get(), counted.versionWalks());
+        evaluated.replies().getLast(),
+        counted.touched(),
+        written.get(),
+        counted.versionWalks(),
+        counted.objectWalks());
   }
 
   private <R> long touchedBy(Query<R> query, R expected) {
@@ -398,5 +410,50 @@ class VersionCostTest {
     assertThat(inline.written()).isEqualTo(8);
     assertThat(((Reply.PutObject.Stored) inline.reply()).lastModified())
         .isEqualTo(Instant.ofEpochMilli(1_000 + sequence));
+  }
+
+  /** RocksDB steps over deleted rows one by one, until a compaction has dropped them. */
+  @Test
+  void trimming_does_not_scan_the_rows_that_it_has_removed() {
+    createBucket(Versioning.OFF);
+    submitAll(
+        IntStream.range(100, 200)
+            .mapToObj(i -> put("k" + i, new Content.Inline(new byte[0])))
+            .toList());
+    splitAt("k150");
+    assertThat(trim().reply()).isEqualTo(new Reply.TrimPartition(false));
+
+    var second = trim();
+
+    assertThat(second.objectWalks()).containsExactly(RowKeys.object(BUCKET, key("k159")));
+  }
+
+  @Test
+  void trimming_after_another_split_begins_at_the_new_end_of_the_partition() {
+    createBucket(Versioning.OFF);
+    submitAll(
+        IntStream.range(100, 200)
+            .mapToObj(i -> put("k" + i, new Content.Inline(new byte[0])))
+            .toList());
+    splitAt("k150");
+    trim();
+
+    splitAt("k120");
+    while (!trim().reply().equals(new Reply.TrimPartition(true))) {
+      assertThat(sequence).isLessThan(100);
+    }
+
+    assertThat(rows.all(Family.OBJECTS, new byte[0])).hasSize(20);
+  }
+
+  private void splitAt(String name) {
+    var replicas = List.of(new Partition.Replica("r1", "host", 1, "az"));
+    submit(
+        new Command.SplitPartition(
+            new KeyPosition(BUCKET, key(name)), new UUID(0, sequence), replicas));
+  }
+
+  private Cost trim() {
+    return submit(new Command.TrimPartition(10));
   }
 }
