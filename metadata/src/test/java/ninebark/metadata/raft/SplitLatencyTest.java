@@ -9,11 +9,14 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
@@ -27,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the latency of requests before and during splits, with three replicas as processes. The
- * clients write and read without a pause, so all processors are busy.
+ * clients write and read without a pause, so all processors are busy. With {@code -Drate=N}, they
+ * send N requests a second in all, and the latency counts from the scheduled start.
  */
 @Tag("soak")
 class SplitLatencyTest {
@@ -36,6 +40,12 @@ class SplitLatencyTest {
 
   /** Time whose requests are compared: before a split, from its command on, and later. */
   private static final Duration WINDOW = Duration.ofSeconds(5);
+
+  /** Time between two writes of a client; zero for no pause. */
+  private static final long INTERVAL_NANOS =
+      Optional.ofNullable(Integer.getInteger("rate"))
+          .map(rate -> 2 * 2 * CLIENTS_PER_HALF * 1_000_000_000L / rate)
+          .orElse(0L);
 
   private record Request(long beganNanos, long nanos) {}
 
@@ -113,11 +123,13 @@ class SplitLatencyTest {
   /** Writes new objects, and reads each of them. Returns their number. */
   private static int work(
       Index index, Bucket bucket, String prefix, long endNanos, Queue<Request> requests)
-      throws IOException {
+      throws IOException, InterruptedException {
     int count = 0;
+    long first = System.nanoTime() + ThreadLocalRandom.current().nextLong(INTERVAL_NANOS + 1);
     while (System.nanoTime() < endNanos) {
+      long began = INTERVAL_NANOS == 0 ? System.nanoTime() : first + count * INTERVAL_NANOS;
+      TimeUnit.NANOSECONDS.sleep(began - System.nanoTime());
       var key = prefix + count++;
-      long began = System.nanoTime();
       index.submit(RaftIndexTest.put(bucket, key, "x".repeat(300)));
       long written = System.nanoTime();
       var found = index.query(new Query.HeadObject(bucket.id(), new ObjectKey(key)));
