@@ -2,26 +2,39 @@ package ninebark.deploy.replicate;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import ninebark.gateway.s3.feed.Consumer;
+import ninebark.gateway.s3.feed.RefusedException;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
-import ninebark.metadata.ChangeFeed;
 
 /**
- * Throttles the replication of a backlog while clients are busy. The throttle applies only while
- * the backlog shrinks quickly, so replication always catches up. Threads: safe.
+ * Throttles the replication of a backlog while clients are busy. A backlog is throttled only while
+ * it is copied {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads: safe.
  */
 final class CatchUp {
-  /** Time between two decisions; longer than the time between two saved positions. */
-  static final Duration INTERVAL = Duration.ofSeconds(4);
+  static final int SPEED_UP = 3;
 
-  /** Time after which a consumer that was not asked for is forgotten. */
-  private static final Duration MEMORY = Duration.ofMinutes(10);
+  /** Newer changes are no backlog, and are copied at once. */
+  static final Duration MIN_AGE = Duration.ofSeconds(10);
+
+  /** Copies of small objects in a second, for each processor but the first one. */
+  static final int COPIES_PER_PROCESSOR = 300;
+
+  /** Bytes that cost as much as the copy of a small object. */
+  private static final int BYTES_PER_COPY = 128 << 10;
+
+  /** Versions in one request of a throttled backlog. More would make clients wait noticeably. */
+  private static final int SMALL_BATCH = 16;
+
+  /** Time over which the requests of clients are counted. */
+  private static final long SAMPLE_NANOS = Duration.ofSeconds(2).toNanos();
 
   /** Clients with fewer requests in a second would hardly notice the copies. */
   private static final int BUSY_REQUESTS = 10;
@@ -29,66 +42,106 @@ final class CatchUp {
   /** With so many processors, all copies together need half of them at most. */
   private static final int ENOUGH_PROCESSORS = 16;
 
+  /** Limits each pause, and the time by which a backlog counts as late. */
+  private static final long MAX_LEAD_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** Time after which a consumer that gets no changes is forgotten. */
+  private static final long MEMORY_NANOS = Duration.ofMinutes(10).toNanos();
+
   private final LongSupplier clientRequests;
+  private final InstantSource clock;
   private final LongSupplier nanoClock;
   private final int processorCount;
-  private final Map<Recipient, Sample> samples = new HashMap<>();
+  private final Map<Recipient, Backlog> backlogs = new HashMap<>();
+  private Sample sample;
 
-  private record Recipient(BucketId bucket, long partition, String consumer) {}
+  /** Time at which the rate allows the next throttled copy, of any bucket. */
+  private long nextNanos;
+
+  record Recipient(BucketId bucket, String consumer) {}
 
   /**
-   * The state of a feed at a decision.
-   *
-   * @param last number of the newest change
-   * @param position number of the last change that was copied
+   * @param newest time of the newest change whose copy has begun
+   * @param dueNanos time at which it is due, at {@link #SPEED_UP} times the speed of its writers
+   */
+  private record Backlog(Instant newest, long dueNanos) {}
+
+  /**
    * @param requests of all clients since the start
    */
-  private record Sample(long nanos, long last, long position, long requests, boolean yields) {}
+  private record Sample(long nanos, long requests, boolean isBusy) {}
 
   /**
    * @param clientRequests counts the requests to this process, without those for copies
    */
-  CatchUp(LongSupplier clientRequests, LongSupplier nanoClock, int processorCount) {
+  CatchUp(
+      LongSupplier clientRequests,
+      InstantSource clock,
+      LongSupplier nanoClock,
+      int processorCount) {
     this.clientRequests = clientRequests;
+    this.clock = clock;
     this.nanoClock = nanoClock;
     this.processorCount = processorCount;
+    nextNanos = nanoClock.getAsLong();
+    sample = new Sample(nextNanos, 0, false);
   }
 
-  /** Returns a consumer that always follows the newest decision. Decides again if it is time. */
-  Consumer throttle(ChangeFeed feed, String name, Consumer consumer) {
-    var recipient = new Recipient(feed.bucket().id(), feed.partition(), name);
-    decide(recipient, feed);
-    return new Throttled(consumer, recipient);
+  /** Returns a consumer that gets the changes of a backlog later, and fewer of them at once. */
+  Consumer throttle(Recipient recipient, Consumer consumer) {
+    return processorCount < ENOUGH_PROCESSORS ? new Throttled(consumer, recipient) : consumer;
   }
 
-  private synchronized void decide(Recipient recipient, ChangeFeed feed) {
+  /** Notes that changes are about to be copied. Returns the nanoseconds to wait before that. */
+  synchronized long reserve(Recipient recipient, List<Change> changes) {
     long now = nanoClock.getAsLong();
-    var sample = samples.get(recipient);
-    if (sample == null || now - sample.nanos >= INTERVAL.toNanos()) {
-      long position = feed.positions().getOrDefault(recipient.consumer, feed.last());
+    takeSample(now);
+    var newest = changes.getLast().time();
+    if (newest.plus(MIN_AGE).isAfter(clock.instant())) {
+      backlogs.remove(recipient);
+      return 0;
+    }
+    var backlog = advance(backlogs.getOrDefault(recipient, new Backlog(newest, now)), newest, now);
+    backlogs.put(recipient, backlog);
+    if (!yields(recipient)) {
+      return 0;
+    }
+    long wait = Math.clamp(nextNanos - now, 0, Math.min(backlog.dueNanos - now, MAX_LEAD_NANOS));
+    long copies = changes.stream().mapToLong(each -> 1 + each.length() / BYTES_PER_COPY).sum();
+    long rate = (long) COPIES_PER_PROCESSOR * Math.max(1, processorCount - 1);
+    nextNanos = now + wait + copies * 1_000_000_000L / rate;
+    return wait;
+  }
+
+  private static Backlog advance(Backlog backlog, Instant newest, long now) {
+    // Several threads and partitions mix the order of changes.
+    if (!newest.isAfter(backlog.newest)) {
+      return backlog;
+    }
+    long lead = Math.max(backlog.dueNanos - now, -MAX_LEAD_NANOS);
+    long written = TimeUnit.NANOSECONDS.convert(Duration.between(backlog.newest, newest));
+    return new Backlog(newest, now + lead + written / SPEED_UP);
+  }
+
+  private void takeSample(long now) {
+    if (now - sample.nanos >= SAMPLE_NANOS) {
       long requests = clientRequests.getAsLong();
-      boolean yields =
-          sample != null
-              && position - sample.position > 2 * (feed.last() - sample.last)
-              && (requests - sample.requests) * 1e9 > BUSY_REQUESTS * (double) (now - sample.nanos);
-      sample = new Sample(now, feed.last(), position, requests, yields);
-      samples.values().removeIf(old -> now - old.nanos > MEMORY.toNanos());
-      samples.put(recipient, sample);
+      double perSecond = (requests - sample.requests) * 1e9 / (now - sample.nanos);
+      sample = new Sample(now, requests, perSecond > BUSY_REQUESTS);
+      backlogs.values().removeIf(old -> now - old.dueNanos > MEMORY_NANOS);
     }
   }
 
   private synchronized boolean yields(Recipient recipient) {
-    var sample = samples.get(recipient);
-    return sample != null && sample.yields && processorCount < ENOUGH_PROCESSORS;
+    var backlog = backlogs.get(recipient);
+    return sample.isBusy && backlog != null && backlog.dueNanos - nanoClock.getAsLong() > 0;
   }
 
-  /** A consumer that gets fewer changes at once while it yields, and rests if that is only one. */
+  private synchronized void forget(Recipient recipient) {
+    backlogs.remove(recipient);
+  }
+
   private final class Throttled implements Consumer {
-    /** Pause after copies, as a multiple of the time that they took. */
-    private static final int REST_FACTOR = 8;
-
-    private static final long MAX_REST_NANOS = 300_000_000;
-
     private final Consumer consumer;
     private final Recipient recipient;
 
@@ -113,7 +166,8 @@ final class CatchUp {
 
     @Override
     public int batchCount(Change change) {
-      return consumer.batchCount(change);
+      int most = consumer.batchCount(change);
+      return yields(recipient) ? Math.min(SMALL_BATCH, most) : most;
     }
 
     @Override
@@ -123,14 +177,16 @@ final class CatchUp {
 
     @Override
     public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
-      long began = System.nanoTime();
-      int count = consumer.receiveAll(changes);
-      // Even one copy at a time is much for a machine with two processors.
-      if (parallelCount() == 1) {
-        TimeUnit.NANOSECONDS.sleep(
-            Math.min(MAX_REST_NANOS, REST_FACTOR * (System.nanoTime() - began)));
+      TimeUnit.NANOSECONDS.sleep(reserve(recipient, changes));
+      try {
+        return consumer.receiveAll(changes);
+      } catch (IOException failure) {
+        if (!(failure instanceof RefusedException)) {
+          // The time without the other store need not be made up for.
+          forget(recipient);
+        }
+        throw failure;
       }
-      return count;
     }
 
     @Override

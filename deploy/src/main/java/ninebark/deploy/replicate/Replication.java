@@ -5,6 +5,7 @@ import java.io.InterruptedIOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.List;
@@ -149,6 +150,7 @@ public final class Replication implements Consumers {
     this.catchUp =
         new CatchUp(
             () -> traffic.requestCount() - own.responseCount(),
+            InstantSource.system(),
             System::nanoTime,
             Runtime.getRuntime().availableProcessors());
     this.index = index;
@@ -306,7 +308,7 @@ public final class Replication implements Consumers {
                     targets.progress().of(bucket.id(), name),
                     connection.throttle);
           };
-      return catchUp.throttle(feed, name, consumer);
+      return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
     }
