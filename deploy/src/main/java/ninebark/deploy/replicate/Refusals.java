@@ -32,18 +32,21 @@ final class Refusals {
    * Gives a version the status FAILED until it is copied. A delete marker has no status, so each
    * call counts the marker.
    *
-   * @return false if the version had that status already, or is gone
+   * @return true if the version has got that status now
    */
   boolean add(VersionName version, String reason) throws IOException {
     var found = failed.find(version);
     if (found instanceof Query.Lookup.DeleteMarker<ObjectInfo>) {
       failed.count().increment();
       recounted.increment();
-    } else if (found.hit().isEmpty() || !failed.add(found.hit().get(), reason)) {
+      log(version, reason);
       return false;
     }
-    log(version, reason);
-    return true;
+    boolean isNew = found.hit().isPresent() && failed.add(found.hit().get(), reason);
+    if (isNew) {
+      log(version, reason);
+    }
+    return isNew;
   }
 
   /** Counts a deletion that is not copied. No version is left that could have a status. */

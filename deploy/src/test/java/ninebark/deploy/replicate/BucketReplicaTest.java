@@ -172,9 +172,15 @@ class BucketReplicaTest {
       throws Exception {
     var version = put(1);
     index.submit(new Command.WatchChanges(bucket.id()));
+    var listed =
+        """
+        <Version><Key>k</Key><VersionId>%s</VersionId><ETag>e</ETag>
+        <Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Version>
+        """
+            .formatted(version.text());
 
     with(
-        exchange -> listAndRefuse(exchange, version),
+        exchange -> listAndRefuse(exchange, listed),
         replica -> {
           replica.miss(List.of());
           replica.miss(List.of());
@@ -186,20 +192,41 @@ class BucketReplicaTest {
         .containsExactly(Change.Kind.FAIL_REPLICATION);
   }
 
-  /** Both stores. Each lists the version, and refuses all requests for it. */
-  private static void listAndRefuse(HttpExchange exchange, VersionId version) throws IOException {
+  @Test
+  void a_comparison_ends_although_many_delete_markers_are_refused() throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var markers = new StringBuilder();
+    for (int number = 100; number < 250; number++) {
+      var key = new ObjectKey("k" + number);
+      var added =
+          (Reply.DeleteObject.MarkerAdded)
+              index.submit(new Command.DeleteObject(bucket.id(), key, Precondition.NONE));
+      markers.append(
+          """
+          <DeleteMarker><Key>%s</Key><VersionId>%s</VersionId>
+          <LastModified>2026-01-01T00:00:00Z</LastModified></DeleteMarker>
+          """
+              .formatted(key.value(), added.version().text()));
+    }
+
+    with(
+        exchange ->
+            listAndRefuse(
+                exchange,
+                exchange.getRequestURI().getPath().startsWith("/copy") ? "" : markers.toString()),
+        replica -> replica.miss(List.of()));
+
+    assertThat(count.refused().sum()).isEqualTo(150);
+  }
+
+  /** Both stores. Each lists versions, and refuses all other requests. */
+  private static void listAndRefuse(HttpExchange exchange, String versions) throws IOException {
     try (exchange) {
-      if (!exchange.getRequestURI().getQuery().contains("versions=")) {
+      if (!exchange.getRequestURI().toString().contains("versions=")) {
         exchange.sendResponseHeaders(403, -1);
         return;
       }
-      var listing =
-          """
-          <ListVersionsResult><Version><Key>k</Key><VersionId>%s</VersionId><ETag>e</ETag>
-          <Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Version>
-          </ListVersionsResult>
-          """
-              .formatted(version.text());
+      var listing = "<ListVersionsResult>" + versions + "</ListVersionsResult>";
       exchange.sendResponseHeaders(200, 0);
       exchange.getResponseBody().write(listing.getBytes(StandardCharsets.UTF_8));
     }
