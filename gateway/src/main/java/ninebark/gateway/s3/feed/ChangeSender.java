@@ -27,6 +27,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.ChangePosition;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -130,6 +131,9 @@ public final class ChangeSender implements AutoCloseable {
     /** Number of the last change that was read. */
     private long read;
 
+    /** The newest change before the last comparison began. Up to it, a gap needs no other one. */
+    private long compared;
+
     private long saved;
     private long savedNanos = System.nanoTime();
 
@@ -137,6 +141,11 @@ public final class ChangeSender implements AutoCloseable {
       this.position = position;
       read = position;
       saved = position;
+    }
+
+    /** Returns true if the last comparison has covered all unread changes before this one. */
+    boolean isComparedBefore(long next) {
+      return read != ChangeFeed.NOTHING && next <= compared + 1;
     }
 
     /** Begins another delivery, after the position in the list of feeds or a newer one. */
@@ -306,7 +315,7 @@ public final class ChangeSender implements AutoCloseable {
         slot.acquire();
         try {
           // The newest rules and partitions.
-          var feeds = new ArrayList<>(delivery.feeds);
+          var feeds = new ArrayList<>(confirm(delivery.feeds, name));
           if (isFirst) {
             feeds.forEach(feed -> delivery.of(feed, name).restart(feed.positions().get(name)));
           }
@@ -332,6 +341,23 @@ public final class ChangeSender implements AutoCloseable {
       delivery.progress.forEach(
           (partition, progress) -> progress.position = window.position(partition, progress.read));
     }
+  }
+
+  /** Reads feeds again that ask for a comparison, which may have ended since they were listed. */
+  private List<ChangeFeed> confirm(List<ChangeFeed> listed, String name) throws IOException {
+    if (!mustBeginAgain(listed, name)) {
+      return listed;
+    }
+    var now = new HashMap<Long, ChangeFeed>();
+    findFeeds(listed.getFirst().bucket(), name).forEach(feed -> now.put(feed.partition(), feed));
+    return listed.stream().map(feed -> now.getOrDefault(feed.partition(), feed)).toList();
+  }
+
+  /** Returns the current feeds of a bucket that have this consumer, in the order of their keys. */
+  private List<ChangeFeed> findFeeds(Bucket bucket, String name) throws IOException {
+    return index.query(new Query.FindFeeds(bucket.id())).stream()
+        .filter(feed -> feed.positions().containsKey(name))
+        .toList();
   }
 
   /** Returns true if the consumer shall get everything that exists, which a new delivery does. */
@@ -424,8 +450,12 @@ public final class ChangeSender implements AutoCloseable {
       isLast &= changes.size() < BATCH_COUNT || changes.getLast().sequence() >= feed.last();
       long next = changes.isEmpty() ? feed.removed() + 1 : changes.getFirst().sequence();
       if (next > progress.read + 1) {
-        gaps.add(new Consumer.Gap(feed.partition(), progress.read + 1, next));
-        continue;
+        if (!progress.isComparedBefore(next)) {
+          gaps.add(new Consumer.Gap(feed.partition(), progress.read + 1, next));
+          continue;
+        }
+        missed.increment((double) (next - 1 - progress.read));
+        progress.read = next - 1;
       }
       for (var change : changes) {
         if (change.sequence() > feed.last()) {
@@ -439,7 +469,13 @@ public final class ChangeSender implements AutoCloseable {
     }
     if (!gaps.isEmpty()) {
       window.finish();
-      miss(feeds.getFirst().bucket(), name, consumer, gaps, delivery);
+      var bucket = feeds.getFirst().bucket();
+      if (ChangeFeed.isReplication(name)) {
+        compare(bucket, name, consumer, gaps, delivery);
+      } else {
+        consumer.miss(gaps);
+        skip(bucket, name, gaps, delivery);
+      }
     }
     return isLast && gaps.isEmpty();
   }
@@ -463,16 +499,37 @@ public final class ChangeSender implements AutoCloseable {
                 partition, bucket.id(), Map.of(name, progress.position), hasExisting));
   }
 
-  /** Informs a consumer that changes are no longer kept, and goes on after them. */
-  private void miss(
+  /**
+   * Lets a consumer compare the bucket with its copy. That covers the earlier changes of all feeds,
+   * apart from deletions. So those that are still kept are sent, and the others are no new gap.
+   */
+  private void compare(
       Bucket bucket, String name, Consumer consumer, List<Consumer.Gap> gaps, Delivery delivery)
       throws IOException, InterruptedException {
+    var before = findFeeds(bucket, name);
     consumer.miss(gaps);
+    skip(bucket, name, gaps, delivery);
+    // Partitions may have been split meanwhile.
+    var feeds = findFeeds(bucket, name);
+    var compared = ChangePosition.end(before).in(feeds);
+    for (var feed : feeds) {
+      var progress = delivery.of(feed, name);
+      progress.compared = compared.of(feed);
+      if (mustBeginAgain(before, name) && feed.positions().get(name) == ChangeFeed.NOTHING) {
+        progress.restart(Math.min(feed.removed(), progress.compared));
+        save(feed.partition(), bucket, name, progress, true);
+      }
+    }
+  }
+
+  /** Goes on after gaps of which the consumer has learned. */
+  private void skip(Bucket bucket, String name, List<Consumer.Gap> gaps, Delivery delivery)
+      throws IOException {
     for (var gap : gaps) {
       var progress = delivery.progress.get(gap.partition());
       progress.read = gap.next() - 1;
       progress.position = progress.read;
-      save(gap.partition(), bucket, name, progress, true);
+      save(gap.partition(), bucket, name, progress, gap.first() == 0);
       if (gap.first() > 0) {
         missed.increment((double) (gap.next() - gap.first()));
         LOG.error(
