@@ -84,7 +84,9 @@ public final class Replication implements Consumers {
   private final Index index;
   private final ReplicationTargets targets;
   private final S3Client own;
-  private final Map<ReplicationTarget, Connection> connections = new ConcurrentHashMap<>();
+
+  /** By place and access key, because each has a thread and sockets. */
+  private final Map<List<String>, Connection> connections = new ConcurrentHashMap<>();
 
   /** By place and bandwidth, because all buckets share one. */
   private final Map<String, Throttle> throttles = new ConcurrentHashMap<>();
@@ -97,10 +99,9 @@ public final class Replication implements Consumers {
   private final DataCipher cipher;
   private final CatchUp catchUp;
 
-  /** A client of another store. */
-  private final class Connection implements AutoCloseable {
+  /** A client of a second site, or of the bucket with a backup. */
+  private static final class Connection implements AutoCloseable {
     final S3Client client;
-    final Throttle throttle;
 
     /** True if the bucket of a backup has versioning, which may change. */
     volatile boolean hasVersions;
@@ -110,11 +111,6 @@ public final class Replication implements Consumers {
 
     Connection(ReplicationTarget target) throws IOException {
       client = client(target);
-      throttle =
-          throttles.computeIfAbsent(
-              target.place() + " " + target.bandwidth(),
-              _ ->
-                  new Throttle(() -> target.bandwidth().at(LocalTime.now(ZoneId.systemDefault()))));
     }
 
     /** Measures the distance by the fastest of some small requests. */
@@ -236,7 +232,8 @@ public final class Replication implements Consumers {
   }
 
   private Connection connect(ReplicationTarget target) throws IOException, InterruptedException {
-    var connection = connections.get(target);
+    var key = List.of(target.place(), target.accessKeyId(), target.secret());
+    var connection = connections.get(key);
     if (connection == null) {
       connection = new Connection(target);
       try {
@@ -249,13 +246,19 @@ public final class Replication implements Consumers {
         connection.close();
         throw failed;
       }
-      var earlier = connections.putIfAbsent(target, connection);
+      var earlier = connections.putIfAbsent(key, connection);
       if (earlier != null) {
         connection.close();
         return earlier;
       }
     }
     return connection;
+  }
+
+  private Throttle throttle(ReplicationTarget target) {
+    return throttles.computeIfAbsent(
+        target.place() + " " + target.bandwidth(),
+        _ -> new Throttle(() -> target.bandwidth().at(LocalTime.now(ZoneId.systemDefault()))));
   }
 
   @Override
@@ -293,7 +296,7 @@ public final class Replication implements Consumers {
                     targets.progress().of(bucket.id(), name),
                     connection.parallelCount,
                     memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
-                    connection.throttle);
+                    throttle(target));
             case Form.Backup form ->
                 new BucketBackup(
                     index,
@@ -306,7 +309,7 @@ public final class Replication implements Consumers {
                     form,
                     connection.hasVersions,
                     targets.progress().of(bucket.id(), name),
-                    connection.throttle);
+                    throttle(target));
           };
       return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
     } catch (InterruptedException stopping) {
