@@ -26,6 +26,8 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.document.TagSet;
+import ninebark.gateway.s3.feed.ComparisonSteps;
+import ninebark.gateway.s3.feed.ComparisonSteps.Bookmark;
 import ninebark.gateway.s3.feed.Consumer;
 import ninebark.gateway.s3.replication.CopyProgress;
 import ninebark.gateway.s3.replication.FailedCopies;
@@ -73,6 +75,7 @@ public final class BucketBackup implements Consumer {
   private final boolean hasVersions;
   private final CopyProgress.Count count;
   private final Throttle throttle;
+  private final ComparisonSteps steps;
   private final FailedCopies failed;
   private final SourceBucket source;
 
@@ -95,7 +98,8 @@ public final class BucketBackup implements Consumer {
       Backup form,
       boolean hasVersions,
       CopyProgress.Count count,
-      Throttle throttle) {
+      Throttle throttle,
+      ComparisonSteps steps) {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
@@ -108,6 +112,7 @@ public final class BucketBackup implements Consumer {
     this.hasVersions = hasVersions;
     this.count = count;
     this.throttle = throttle;
+    this.steps = steps;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
   }
 
@@ -140,32 +145,67 @@ public final class BucketBackup implements Consumer {
   /** Copies what the backup lacks, and marks as deleted what was deleted here meanwhile. */
   @Override
   public void miss(List<Gap> gaps) throws IOException, InterruptedException {
-    LOG.info("backup of bucket {} to {}: comparing both buckets", bucket.name(), arn);
-    var copied = new AtomicLong();
-    var refused = new AtomicLong();
-    try (var keys = new ParallelKeys(KEYS_IN_PARALLEL)) {
-      var here = new KeyListing(own, bucket.name().value(), true);
-      for (var key = here.nextKey(); !key.isEmpty(); key = here.nextKey()) {
-        var versions = key;
-        keys.start(
-            () -> {
-              copied.addAndGet(copyAll(versions));
-              refused.addAndGet(
-                  failed.countMarked(versions.stream().map(BucketBackup::name).toList()));
-            });
+    if (steps.isFirst()) {
+      LOG.info("backup of bucket {} to {}: comparing both buckets", bucket.name(), arn);
+    }
+    var from = steps.bookmark();
+    var copied = new AtomicLong(from.copiedCount());
+    var refused = new AtomicLong(from.refusedCount());
+    if (!from.isInCopy()) {
+      var pausedAfter =
+          forEachKey(
+              new KeyListing(own, bucket.name().value(), "", true, from.after()),
+              versions ->
+                  () -> {
+                    copied.addAndGet(copyAll(versions));
+                    refused.addAndGet(
+                        failed.countMarked(versions.stream().map(BucketBackup::name).toList()));
+                  });
+      if (pausedAfter.isPresent()) {
+        steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refused.get()));
+        return;
       }
-      var there = new KeyListing(folder.store(), folder.bucket(), form.prefix(), false);
-      for (var key = there.nextKey(); !key.isEmpty(); key = there.nextKey()) {
-        var found = key.getFirst().key();
-        var name = new ObjectKey(found.substring(form.prefix().length()));
-        if (!found.startsWith(form.folder() + BackupFolder.OWN) && newest(name).isEmpty()) {
-          keys.start(() -> update(name));
-        }
-      }
-      keys.finish();
+    }
+    var after = from.isInCopy() ? from.after() : "";
+    var pausedAfter =
+        forEachKey(
+            new KeyListing(folder.store(), folder.bucket(), form.prefix(), false, after),
+            copies -> () -> markIfDeleted(copies.getFirst().key()));
+    if (pausedAfter.isPresent()) {
+      steps.pauseAt(new Bookmark(true, pausedAfter.get(), copied.get(), refused.get()));
+      return;
     }
     count.refused().set(refused.get());
     LOG.info("backup of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
+  }
+
+  /**
+   * Works on the keys of a listing until the time of the step is up.
+   *
+   * @return the last finished key; empty at the end of the listing
+   */
+  private Optional<String> forEachKey(
+      KeyListing listing, Function<List<ListedVersion>, ParallelKeys.Work> work)
+      throws IOException, InterruptedException {
+    try (var keys = new ParallelKeys(KEYS_IN_PARALLEL)) {
+      var key = listing.nextKey();
+      for (; !key.isEmpty(); key = listing.nextKey()) {
+        keys.start(work.apply(key));
+        if (steps.isTimeUp()) {
+          break;
+        }
+      }
+      keys.finish();
+      return key.stream().findFirst().map(ListedVersion::key);
+    }
+  }
+
+  /** Marks an object of the backup as deleted if this store no longer has its key. */
+  private void markIfDeleted(String copy) throws IOException, InterruptedException {
+    var key = new ObjectKey(copy.substring(form.prefix().length()));
+    if (!copy.startsWith(form.folder() + BackupFolder.OWN) && newest(key).isEmpty()) {
+      var _ = update(key);
+    }
   }
 
   private static VersionName name(ListedVersion listed) {

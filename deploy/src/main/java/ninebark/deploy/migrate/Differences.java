@@ -25,12 +25,20 @@ public final class Differences {
    *
    * @param versions the versions in the old store, newest first
    */
-  public record ComparedKey(List<ListedVersion> versions, KeyComparison result) {}
+  public record ComparedKey(String name, List<ListedVersion> versions, KeyComparison result) {}
 
   public Differences(S3Client from, S3Client to, SourceBucket bucket)
       throws IOException, InterruptedException {
-    this.from = new KeyListing(from, bucket.name(), bucket.hasVersions());
-    this.to = new KeyListing(to, bucket.copy(), true);
+    this(from, to, bucket, "");
+  }
+
+  /**
+   * @param after the key behind which the comparison begins; empty for all keys
+   */
+  public Differences(S3Client from, S3Client to, SourceBucket bucket, String after)
+      throws IOException, InterruptedException {
+    this.from = new KeyListing(from, bucket.name(), "", bucket.hasVersions(), after);
+    this.to = new KeyListing(to, bucket.copy(), "", true, after);
     this.isReadThrough = bucket.isReadThrough();
     old = this.from.nextKey();
     copied = this.to.nextKey();
@@ -52,6 +60,7 @@ public final class Differences {
     }
     return Optional.of(
         new ComparedKey(
+            key(order <= 0 ? left : right),
             left,
             isReadThrough
                 ? KeyComparison.ofReadThrough(left, right)

@@ -30,6 +30,8 @@ import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
+import ninebark.gateway.s3.feed.ComparisonSteps;
+import ninebark.gateway.s3.feed.ComparisonSteps.Bookmark;
 import ninebark.gateway.s3.feed.Consumer;
 import ninebark.gateway.s3.feed.RefusedException;
 import ninebark.gateway.s3.parameter.ImportHeaders;
@@ -89,8 +91,8 @@ final class BucketReplica implements Consumer {
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
 
   /**
-   * New refusals after which a comparison starts again later. So a refusal of everything that ends
-   * soon leaves nothing out.
+   * New refusals after which a step of a comparison is repeated later. So a refusal of everything
+   * that ends soon leaves nothing out.
    */
   private static final int MAX_NEW_REFUSALS = 100;
 
@@ -122,6 +124,7 @@ final class BucketReplica implements Consumer {
   private final int parallelCount;
   private final Semaphore memory;
   private final Throttle throttle;
+  private final ComparisonSteps steps;
   private final Refusals refusals;
 
   /** True if the other store gets the KMS keys of this one. */
@@ -147,7 +150,8 @@ final class BucketReplica implements Consumer {
       CopyProgress.Count count,
       int parallelCount,
       Semaphore memory,
-      Throttle throttle) {
+      Throttle throttle,
+      ComparisonSteps steps) {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
@@ -164,6 +168,7 @@ final class BucketReplica implements Consumer {
     this.memory = memory;
     this.cipher = cipher;
     this.throttle = throttle;
+    this.steps = steps;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
     this.copier = new VersionCopier(own, other, ReplicaHeader.VALUE, throttle);
   }
@@ -381,13 +386,17 @@ final class BucketReplica implements Consumer {
   /** Copies all versions that the other bucket lacks, and the tags, ACLs and locks that differ. */
   @Override
   public void miss(List<Gap> gaps) throws IOException, InterruptedException {
-    LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
+    if (steps.isFirst()) {
+      LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
+    }
+    var from = steps.bookmark();
     boolean hasAcls = hasAcls();
-    var copied = new AtomicLong();
+    var copied = new AtomicLong(from.copiedCount());
     var newRefusals = new AtomicInteger();
-    refusals.beginRecount();
+    Optional<String> pausedAfter = Optional.empty();
+    refusals.beginRecount(from.refusedCount());
     try (var keys = new ParallelKeys(parallelCount)) {
-      var differences = new Differences(own, other, source);
+      var differences = new Differences(own, other, source, from.after());
       var together = new ArrayList<VersionName>();
       for (var key = differences.next(); key.isPresent(); key = differences.next()) {
         var result = key.get().result();
@@ -415,9 +424,17 @@ final class BucketReplica implements Consumer {
         if (!known.isEmpty()) {
           keys.start(() -> updateAll(known, hasAcls));
         }
+        if (steps.isTimeUp()) {
+          pausedAfter = Optional.of(key.get().name());
+          break;
+        }
       }
       keys.start(() -> copied.addAndGet(copyAndRecount(together, newRefusals)));
       keys.finish();
+    }
+    if (pausedAfter.isPresent()) {
+      steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refusals.recounted()));
+      return;
     }
     refusals.finishRecount();
     LOG.info(

@@ -74,9 +74,18 @@ final class Refusals {
     failed.remove(version);
   }
 
-  /** Begins a new count, for a comparison of both buckets. No other changes are copied then. */
-  void beginRecount() {
+  /**
+   * Begins a new count, for a step of a comparison. No other changes are copied then.
+   *
+   * @param earlierCount the count of the earlier steps
+   */
+  void beginRecount(long earlierCount) {
     recounted.reset();
+    recounted.add(earlierCount);
+  }
+
+  long recounted() {
+    return recounted.sum();
   }
 
   /** Counts those with the status FAILED among versions that the comparison has finished. */

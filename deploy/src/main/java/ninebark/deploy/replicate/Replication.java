@@ -25,6 +25,7 @@ import ninebark.deploy.s3.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.s3.feed.ComparisonSteps;
 import ninebark.gateway.s3.feed.Consumer;
 import ninebark.gateway.s3.feed.ConsumerState;
 import ninebark.gateway.s3.feed.Consumers;
@@ -267,7 +268,7 @@ public final class Replication implements Consumers {
   }
 
   @Override
-  public Consumer find(ChangeFeed feed, String name) throws IOException {
+  public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
     var bucket = feed.bucket();
     var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));
     if (rules.isEmpty()) {
@@ -296,7 +297,8 @@ public final class Replication implements Consumers {
                     targets.progress().of(bucket.id(), name),
                     connection.parallelCount,
                     memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
-                    throttle(target));
+                    throttle(target),
+                    steps);
             case Form.Backup form ->
                 new BucketBackup(
                     index,
@@ -309,7 +311,8 @@ public final class Replication implements Consumers {
                     form,
                     connection.hasVersions,
                     targets.progress().of(bucket.id(), name),
-                    throttle(target));
+                    throttle(target),
+                    steps);
           };
       return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
     } catch (InterruptedException stopping) {

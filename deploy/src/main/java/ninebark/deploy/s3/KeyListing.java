@@ -39,11 +39,22 @@ public final class KeyListing {
    * @param withVersions false for stores that only list current objects
    */
   public KeyListing(S3Client store, String bucket, String prefix, boolean withVersions) {
+    this(store, bucket, prefix, withVersions, "");
+  }
+
+  /**
+   * @param prefix the beginning of the listed keys
+   * @param withVersions false for stores that only list current objects
+   * @param after the key behind which the listing begins; empty for all keys
+   */
+  public KeyListing(
+      S3Client store, String bucket, String prefix, boolean withVersions, String after) {
     this.store = store;
     this.bucket = bucket;
     this.prefix = prefix.isEmpty() ? "" : "&prefix=" + PercentCoding.encode(prefix);
     this.withVersions = withVersions;
-    next = request("");
+    var parameter = withVersions ? "&key-marker=" : "&start-after=";
+    next = request(after.isEmpty() ? "" : parameter + PercentCoding.encode(after));
   }
 
   /** Returns all versions of the next key, newest first; empty at the end. */

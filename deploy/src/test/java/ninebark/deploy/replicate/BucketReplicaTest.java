@@ -11,20 +11,24 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.migrate.Throttle;
 import ninebark.deploy.s3.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
+import ninebark.gateway.s3.feed.ComparisonSteps;
 import ninebark.gateway.s3.replication.Bandwidth;
 import ninebark.gateway.s3.replication.CopyProgress;
 import ninebark.gateway.s3.replication.ReplicationTarget;
@@ -63,6 +67,8 @@ class BucketReplicaTest {
       ((Reply.CreateBucket.Created)
               index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "us-east-1")))
           .bucket();
+
+  private ComparisonSteps steps = new ComparisonSteps(Duration.ofHours(1));
 
   /** Both stores. While a copy arrives, a client deletes its version. */
   private void serve(HttpExchange exchange, VersionId version) throws IOException {
@@ -197,16 +203,7 @@ class BucketReplicaTest {
     index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
     var markers = new StringBuilder();
     for (int number = 100; number < 250; number++) {
-      var key = new ObjectKey("k" + number);
-      var added =
-          (Reply.DeleteObject.MarkerAdded)
-              index.submit(new Command.DeleteObject(bucket.id(), key, Precondition.NONE));
-      markers.append(
-          """
-          <DeleteMarker><Key>%s</Key><VersionId>%s</VersionId>
-          <LastModified>2026-01-01T00:00:00Z</LastModified></DeleteMarker>
-          """
-              .formatted(key.value(), added.version().text()));
+      markers.append(addMarker("k" + number));
     }
 
     with(
@@ -217,6 +214,55 @@ class BucketReplicaTest {
         replica -> replica.miss(List.of()));
 
     assertThat(count.refused().sum()).isEqualTo(150);
+  }
+
+  /** Adds a delete marker, and returns its entry in a listing. */
+  private String addMarker(String key) {
+    var delete = new Command.DeleteObject(bucket.id(), new ObjectKey(key), Precondition.NONE);
+    var added = (Reply.DeleteObject.MarkerAdded) index.submit(delete);
+    return """
+    <DeleteMarker><Key>%s</Key><VersionId>%s</VersionId>
+    <LastModified>2026-01-01T00:00:00Z</LastModified></DeleteMarker>
+    """
+        .formatted(key, added.version().text());
+  }
+
+  @Test
+  void a_comparison_goes_on_behind_its_finished_keys_and_counts_each_refusal_once()
+      throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var markers = new TreeMap<String, String>();
+    List.of("a", "b", "c").forEach(key -> markers.put(key, addMarker(key)));
+    steps = new ComparisonSteps(Duration.ZERO);
+    var isDown = new AtomicBoolean();
+
+    with(
+        exchange -> {
+          var uri = exchange.getRequestURI();
+          if (isDown.get() && !exchange.getRequestMethod().equals("GET")) {
+            exchange.sendResponseHeaders(501, -1);
+            exchange.close();
+          } else if (uri.getPath().equals("/photos")) {
+            var after = uri.getQuery().replaceFirst("^.*?(key-marker=|$)", "");
+            requests.add(after);
+            listAndRefuse(exchange, String.join("", markers.tailMap(after, false).values()));
+          } else {
+            listAndRefuse(exchange, "");
+          }
+        },
+        replica -> {
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          isDown.set(true);
+          assertThatThrownBy(() -> steps.runNext(replica, List.of()))
+              .isInstanceOf(IOException.class);
+          isDown.set(false);
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          assertThat(steps.runNext(replica, List.of())).isTrue();
+        });
+
+    assertThat(requests).containsExactly("", "a", "a", "b", "c");
+    assertThat(count.refused().sum()).isEqualTo(3);
   }
 
   /** Both stores. Each lists versions, and refuses all other requests. */
@@ -271,7 +317,8 @@ class BucketReplicaTest {
               count,
               1,
               new Semaphore(1 << 20),
-              new Throttle(0));
+              new Throttle(0),
+              steps);
       test.accept(replica);
     } finally {
       server.stop(0);

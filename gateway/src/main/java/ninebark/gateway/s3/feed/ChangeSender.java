@@ -57,6 +57,9 @@ public final class ChangeSender implements AutoCloseable {
   /** Time after which a bucket lets others take their turn, and its rules are read again. */
   private static final long MAX_NANOS = Duration.ofSeconds(5).toNanos();
 
+  /** Time of one step of a comparison. Each waits for its last copies, and begins new listings. */
+  private static final Duration STEP_TIME = Duration.ofSeconds(30);
+
   private final String work;
   private final Consumers consumers;
   private final Index index;
@@ -82,6 +85,13 @@ public final class ChangeSender implements AutoCloseable {
    */
   public record Failure(String bucket, String consumer, Instant since, String reason) {}
 
+  /**
+   * A comparison of a bucket with its copy that is not finished.
+   *
+   * @param before the feeds before its first step
+   */
+  private record Comparison(Bucket bucket, List<Consumer.Gap> gaps, List<ChangeFeed> before) {}
+
   /** State of a consumer that has not received all changes. */
   private static final class Delivery {
     private volatile boolean isRunning;
@@ -95,6 +105,8 @@ public final class ChangeSender implements AutoCloseable {
     /** By the partitions of the feeds. Used by the thread that delivers. */
     private final Map<Long, Progress> progress = new HashMap<>();
 
+    private final ComparisonSteps steps = new ComparisonSteps(STEP_TIME);
+    private Optional<Comparison> comparison = Optional.empty();
     private int failures;
 
     boolean isDue() {
@@ -318,11 +330,12 @@ public final class ChangeSender implements AutoCloseable {
           var feeds = new ArrayList<>(confirm(delivery.feeds, name));
           if (isFirst) {
             feeds.forEach(feed -> delivery.of(feed, name).restart(feed.positions().get(name)));
+            dropOutdatedComparison(name, delivery);
           }
           isDone =
               feeds.isEmpty()
                   || !isBackgroundLeader.getAsBoolean()
-                  || (!isFirst && mustBeginAgain(feeds, name))
+                  || (!isFirst && delivery.comparison.isEmpty() && mustBeginAgain(feeds, name))
                   || takeTurn(feeds, name, delivery, window);
           while (!isDone
               && slot.hasQueuedThreads()
@@ -341,6 +354,21 @@ public final class ChangeSender implements AutoCloseable {
       delivery.progress.forEach(
           (partition, progress) -> progress.position = window.position(partition, progress.read));
     }
+  }
+
+  /** Gives up an interrupted comparison if rules were set since it began, as by a new request. */
+  private void dropOutdatedComparison(String name, Delivery delivery) throws IOException {
+    if (delivery.comparison.isPresent()) {
+      var comparison = delivery.comparison.get();
+      if (epoch(findFeeds(comparison.bucket(), name)) != epoch(comparison.before())) {
+        delivery.comparison = Optional.empty();
+      }
+    }
+  }
+
+  /** Returns the epoch of the bucket when the consumers of its first feed were set. */
+  private static long epoch(List<ChangeFeed> feeds) {
+    return feeds.isEmpty() ? 0 : feeds.getFirst().bucket().epoch();
   }
 
   /** Reads feeds again that ask for a comparison, which may have ended since they were listed. */
@@ -376,12 +404,19 @@ public final class ChangeSender implements AutoCloseable {
       List<ChangeFeed> feeds, String name, Delivery delivery, SendingWindow window)
       throws IOException, InterruptedException {
     var newest = Collections.max(feeds, Comparator.comparingLong(feed -> feed.bucket().epoch()));
-    var consumer = consumers.find(newest, name);
+    var consumer = consumers.find(newest, name, delivery.steps);
+    if (delivery.comparison.isPresent()) {
+      compare(delivery.comparison.get(), name, consumer, delivery);
+      return false;
+    }
     long began = System.nanoTime();
     boolean isLast = false;
     while (!isLast && isBackgroundLeader.getAsBoolean() && System.nanoTime() - began < MAX_NANOS) {
       window.retry(consumer);
       isLast = sendNext(feeds, name, consumer, delivery, window);
+      if (delivery.comparison.isPresent()) {
+        return false;
+      }
       window.await(isLast);
       noteProgress(feeds, name, delivery, window);
       // No partition is always served first.
@@ -471,7 +506,8 @@ public final class ChangeSender implements AutoCloseable {
       window.finish();
       var bucket = feeds.getFirst().bucket();
       if (ChangeFeed.isReplication(name)) {
-        compare(bucket, name, consumer, gaps, delivery);
+        delivery.steps.reset();
+        delivery.comparison = Optional.of(new Comparison(bucket, gaps, findFeeds(bucket, name)));
       } else {
         consumer.miss(gaps);
         skip(bucket, name, gaps, delivery);
@@ -500,15 +536,21 @@ public final class ChangeSender implements AutoCloseable {
   }
 
   /**
-   * Lets a consumer compare the bucket with its copy. That covers the earlier changes of all feeds,
-   * apart from deletions. So those that are still kept are sent, and the others are no new gap.
+   * Runs one step of a comparison. A finished one covers the earlier changes of all feeds, apart
+   * from deletions. So those that are still kept are sent, and the others are no new gap.
    */
-  private void compare(
-      Bucket bucket, String name, Consumer consumer, List<Consumer.Gap> gaps, Delivery delivery)
+  private void compare(Comparison comparison, String name, Consumer consumer, Delivery delivery)
       throws IOException, InterruptedException {
-    var before = findFeeds(bucket, name);
-    consumer.miss(gaps);
-    skip(bucket, name, gaps, delivery);
+    delivery.oldest = delivery.oldest.or(() -> Optional.of(clock.instant()));
+    boolean isFinished = delivery.steps.runNext(consumer, comparison.gaps());
+    delivery.failures = 0;
+    delivery.failure = Optional.empty();
+    if (!isFinished) {
+      return;
+    }
+    var bucket = comparison.bucket();
+    var before = comparison.before();
+    skip(bucket, name, comparison.gaps(), delivery);
     // Partitions may have been split meanwhile.
     var feeds = findFeeds(bucket, name);
     var compared = ChangePosition.end(before).in(feeds);
@@ -520,6 +562,7 @@ public final class ChangeSender implements AutoCloseable {
         save(feed.partition(), bucket, name, progress, true);
       }
     }
+    delivery.comparison = Optional.empty();
   }
 
   /** Goes on after gaps of which the consumer has learned. */

@@ -48,7 +48,8 @@ public interface Consumer {
 
   /**
    * Learns that some changes are no longer kept, because it did not receive them for too long. It
-   * receives no other changes meanwhile.
+   * receives no other changes meanwhile. A consumer that {@linkplain ComparisonSteps#pauseAt
+   * pauses} is called again.
    */
   void miss(List<Gap> gaps) throws IOException, InterruptedException;
 

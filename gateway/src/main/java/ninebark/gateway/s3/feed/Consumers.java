@@ -11,9 +11,10 @@ public interface Consumers extends AutoCloseable {
   /**
    * Returns a consumer of a bucket's changes, with the bucket's newest rules.
    *
+   * @param steps for a consumer that compares the bucket with its copy after a gap
    * @throws IOException if it cannot receive anything now
    */
-  Consumer find(ChangeFeed feed, String name) throws IOException;
+  Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException;
 
   @Override
   void close();

@@ -9,6 +9,7 @@ import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.s3.destination.Destination;
 import ninebark.gateway.s3.destination.Destinations;
 import ninebark.gateway.s3.destination.Message;
+import ninebark.gateway.s3.feed.ComparisonSteps;
 import ninebark.gateway.s3.feed.Consumer;
 import ninebark.gateway.s3.feed.Consumers;
 import ninebark.metadata.Bucket;
@@ -32,7 +33,7 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
   }
 
   @Override
-  public Consumer find(ChangeFeed feed, String name) throws IOException {
+  public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
     return new Notified(
         feed.bucket(),
         NotificationDocument.KIND.parser().apply(feed.notifications()),

@@ -32,6 +32,7 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,9 @@ class ChangeSenderTest {
   /** The gaps of each call of {@link Consumer#miss}. */
   private final List<List<Consumer.Gap>> misses = new CopyOnWriteArrayList<>();
 
+  /** Those of the consumer that was found last. */
+  private volatile ComparisonSteps steps = new ComparisonSteps(Duration.ZERO);
+
   private volatile Action whileMissing = () -> {};
   private final ChangeSender sender =
       new ChangeSender(
@@ -63,7 +67,7 @@ class ChangeSenderTest {
   private static final class Feed {
     final long partition;
     final String consumer;
-    final Bucket bucket;
+    volatile Bucket bucket;
     long last;
     long position;
 
@@ -168,7 +172,8 @@ class ChangeSenderTest {
     }
 
     @Override
-    public Consumer find(ChangeFeed feed, String name) {
+    public Consumer find(ChangeFeed feed, String name, ComparisonSteps given) {
+      steps = given;
       return this;
     }
 
@@ -277,6 +282,30 @@ class ChangeSenderTest {
 
     assertThat(misses).hasSize(1);
     assertThat(received).contains(feed.key(11));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_comparison_goes_on_after_a_failure_unless_rules_were_set(boolean setsRules) {
+    var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
+    var starts = new CopyOnWriteArrayList<String>();
+    whileMissing =
+        () -> {
+          starts.add(steps.bookmark().after());
+          if (starts.size() == 1) {
+            steps.pauseAt(new ComparisonSteps.Bookmark(false, "half", 0, 0));
+          } else if (starts.size() == 2) {
+            if (setsRules) {
+              var change = new Command.SetVersioning(feed.bucket.id(), Versioning.ENABLED);
+              feed.bucket = ((Reply.ChangeBucket.Changed) buckets.submit(change)).bucket();
+            }
+            throw new IOException("no response");
+          }
+        };
+
+    sendUntil(() -> hasReceived(feed, 10));
+
+    assertThat(starts).containsExactly("", "half", setsRules ? "" : "half");
   }
 
   @Test
