@@ -23,7 +23,8 @@ import ninebark.storagenode.record.RecordCodec;
  *     consumer whose position is below {@code removed} has missed changes. One that has not
  *     received what existed before the first change is at {@link #NOTHING}.
  * @param due time at which the next restore is ready or expires, which is a change too. {@link
- *     Command.SaveReceived} adds it
+ *     Command.SaveReceived} adds it. A past time also while that command has rows of removed
+ *     changes to delete
  */
 public record ChangeFeed(
     PartitionBounds bounds,

@@ -25,7 +25,8 @@ import java.io.IOException;
  *   VERSION_IDS                 number of the version
  *   PARTS offset, start         part number, offset
  *   COMPLETED "t"               (none)
- *   CHANGES "f"                 newest change, newest removed one
+ *   CHANGES "f"                 newest change, newest removed one, newest one up to which the
+ *                               rows are deleted
  *   STRIPES                     references, and bit 62 if another partition may have some too
  *   COUNTERS                    objects, bytes, noncurrent versions and markers, open uploads, bytes
  *                               of their parts | buckets | rows, bytes

@@ -36,7 +36,7 @@ import ninebark.metadata.rows.Rows;
  * other buckets cost nothing.
  *
  * <p>Invariant: the rows of a feed have all changes after {@code removed}, up to {@code last}. The
- * first row may have older ones too. They are removed once all consumers have received them, or
+ * first rows may have older ones too. They are removed once all consumers have received them, or
  * when there are too many; a consumer sees by the numbers what it missed.
  */
 final class ChangeRows {
@@ -54,17 +54,33 @@ final class ChangeRows {
 
   private ChangeRows() {}
 
-  /** First and last change of a feed. */
-  private record Bounds(long last, long removed) {
+  /**
+   * First and last change of a feed.
+   *
+   * @param deleted no row ends with this change or an older one. It is below {@code removed} while
+   *     more rows must be deleted than one command may
+   */
+  private record Bounds(long last, long removed, long deleted) {
     static Bounds read(Rows rows, byte[] key) {
       return rows.get(Family.CHANGES, key)
-          .map(value -> NumbersRow.decode(key, value, 2))
-          .map(numbers -> new Bounds(numbers[0], numbers[1]))
-          .orElseGet(() -> new Bounds(0, 0));
+          .map(value -> NumbersRow.decode(key, value, 3))
+          .map(numbers -> new Bounds(numbers[0], numbers[1], numbers[2]))
+          .orElseGet(() -> new Bounds(0, 0, 0));
     }
 
     void write(Draft rows, byte[] key) {
-      rows.put(Family.CHANGES, key, NumbersRow.encode(key, last, removed));
+      rows.put(Family.CHANGES, key, NumbersRow.encode(key, last, removed, deleted));
+    }
+
+    /** Deletes the rows of at most so many removed changes, and returns the bounds after that. */
+    Bounds deleteRows(Draft rows, BucketId bucket, int limit) {
+      long until = Math.min(removed, deleted + limit);
+      if (deleted < until) {
+        var from = RowKeys.change(bucket, deleted + 1);
+        rows.first(limit, Family.CHANGES, from, RowKeys.change(bucket, until + 1))
+            .forEach(row -> rows.delete(Family.CHANGES, row.key()));
+      }
+      return new Bounds(last, removed, until);
     }
   }
 
@@ -286,17 +302,9 @@ final class ChangeRows {
       rows.put(Family.CHANGES, at, RecordRow.CHANGES.encode(at, new ChangesRow(numbered)));
     }
     long removed = Math.max(before.removed(), last - MAX_CHANGES);
-    remove(rows, bucket, before.removed(), removed);
-    new Bounds(last, removed).write(rows, boundsKey);
-  }
-
-  /** Deletes the rows whose last change is after one number, and not after another one. */
-  private static void remove(Draft rows, BucketId bucket, long after, long last) {
-    if (after < last) {
-      var from = RowKeys.change(bucket, after + 1);
-      rows.first(Integer.MAX_VALUE, Family.CHANGES, from, RowKeys.change(bucket, last + 1))
-          .forEach(row -> rows.delete(Family.CHANGES, row.key()));
-    }
+    new Bounds(last, removed, before.deleted())
+        .deleteRows(rows, bucket, changes.size())
+        .write(rows, boundsKey);
   }
 
   /**
@@ -394,8 +402,9 @@ final class ChangeRows {
         .isPresent()) {
       var key = RowKeys.feed(bucket);
       var before = Bounds.read(rows, key);
-      remove(rows, bucket, before.removed(), before.last());
-      new Bounds(before.last() + 1, before.last() + 1).write(rows, key);
+      new Bounds(before.last() + 1, before.last() + 1, before.deleted())
+          .deleteRows(rows, bucket, MAX_REMOVED)
+          .write(rows, key);
     }
   }
 
@@ -449,13 +458,14 @@ final class ChangeRows {
         Math.max(
             bounds.removed(),
             watched.isEmpty() ? last : lastOld(rows, bucket, bounds.removed(), last, oldest));
-    remove(rows, bucket, bounds.removed(), removed);
-    if (removed == bounds.last() && isDeleted) {
+    var after =
+        new Bounds(bounds.last(), removed, bounds.deleted()).deleteRows(rows, bucket, MAX_REMOVED);
+    if (after.deleted() == after.last() && isDeleted) {
       rows.delete(Family.CHANGES, RowKeys.consumers(bucket));
       rows.delete(Family.CHANGES, boundsKey);
       return false;
     }
-    new Bounds(bounds.last(), removed).write(rows, boundsKey);
+    after.write(rows, boundsKey);
     var old = found.get();
     write(rows, new ConsumersRow(old.bucket(), old.notifications(), watched, positions));
     return old.watched().isPresent() && watched.isEmpty();
@@ -500,7 +510,7 @@ final class ChangeRows {
               : Math.max(0, last - waiting));
     }
     write(rows, new ConsumersRow(row.bucket(), row.notifications(), row.watched(), positions));
-    new Bounds(last, last).write(rows, boundsKey);
+    new Bounds(last, last, last).write(rows, boundsKey);
     other
         .first(
             Integer.MAX_VALUE,
@@ -525,7 +535,8 @@ final class ChangeRows {
       consumers(ended, bucket).ifPresent(row -> write(rows, row));
     }
     if (last > here.last() && isAtRest && !batch.bucket(bucket).orElseThrow().hasConsumers()) {
-      new Bounds(last, last).write(rows, boundsKey);
+      boolean hasRows = here.deleted() < here.last();
+      new Bounds(last, last, hasRows ? here.deleted() : last).write(rows, boundsKey);
     }
   }
 
@@ -585,7 +596,9 @@ final class ChangeRows {
                     row.notifications(),
                     row.watched(),
                     row.positions(),
-                    due(rows, bucket)));
+                    bounds.deleted() < bounds.removed()
+                        ? Optional.of(Instant.EPOCH)
+                        : due(rows, bucket)));
   }
 
   private static Optional<Instant> due(Rows rows, BucketId bucket) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -476,6 +477,42 @@ class ChangeFeedTest {
   }
 
   @Test
+  void a_long_feed_that_begins_again_is_empty_at_once_and_loses_its_rows_in_several_entries() {
+    var rows = new MemoryRows();
+    var small = new MemoryIndex(() -> Instant.ofEpochMilli(now.addAndGet(1000)), rows);
+    var create = new Command.CreateBucket(new BucketName("bucket"), OWNER, "us-east-1");
+    var bucket = ((Reply.CreateBucket.Created) small.submit(create)).bucket().id();
+    var start = new Command.SetNotifications(bucket, "configuration", Set.of("one"));
+    small.submit(start);
+    small.submit(put(bucket, "old", 1));
+    int count = 3 * ChangeRows.MAX_REMOVED;
+    var draft = new Draft(rows);
+    var old = small.query(new Query.ListChanges(0, bucket, 0, 1)).getFirst();
+    ChangeRows.append(draft, bucket, Collections.nCopies(count - 1, old));
+    rows.write(draft);
+    var first = RowKeys.change(bucket, 0);
+    var end = RowKeys.change(bucket, count + 1);
+    int rowCount = rows.first(count, Family.CHANGES, first, end).size();
+    small.submit(new Command.SetNotifications(bucket, "", Set.of()));
+
+    small.submit(start);
+    small.submit(put(bucket, "new", 1));
+
+    assertThat(rows.first(count, Family.CHANGES, first, end)).hasSizeGreaterThan(rowCount / 2);
+    for (int round = 0; round < 2; round++) {
+      var feed = small.query(new Query.FindFeeds(bucket)).getFirst();
+      assertThat(feed.removed()).isEqualTo(count + 1);
+      assertThat(feed.due()).contains(Instant.EPOCH);
+      small.submit(new Command.SaveReceived(0, bucket, Map.of()));
+      assertThat(small.query(new Query.ListChanges(0, bucket, 0, 10)))
+          .extracting(Change::sequence)
+          .containsExactly(count + 2L);
+    }
+    assertThat(rows.first(count, Family.CHANGES, first, end)).isEmpty();
+    assertThat(small.query(new Query.FindFeeds(bucket)).getFirst().due()).isEmpty();
+  }
+
+  @Test
   void a_consumer_that_falls_too_far_behind_sees_a_gap_in_the_numbers() {
     var rows = new MemoryRows();
     var small = new MemoryIndex(() -> Instant.ofEpochMilli(now.addAndGet(1000)), rows);
@@ -486,7 +523,7 @@ class ChangeFeedTest {
     // As if as many changes had followed as a feed keeps.
     var draft = new Draft(rows);
     var key = RowKeys.feed(bucket);
-    draft.put(Family.CHANGES, key, NumbersRow.encode(key, ChangeRows.MAX_CHANGES, 0));
+    draft.put(Family.CHANGES, key, NumbersRow.encode(key, ChangeRows.MAX_CHANGES, 0, 0));
     rows.write(draft);
     small.submit(put(bucket, "last", 1));
     var feed = small.query(new Query.ListFeeds(Optional.empty(), 10)).getFirst();
