@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import ninebark.deploy.migrate.ObjectUpload;
@@ -74,6 +75,7 @@ public final class BucketBackup implements Consumer {
   private final Backup form;
   private final boolean hasVersions;
   private final CopyProgress.Count count;
+  private final Semaphore memory;
   private final Throttle throttle;
   private final ComparisonSteps steps;
   private final FailedCopies failed;
@@ -86,6 +88,7 @@ public final class BucketBackup implements Consumer {
    * @param form how the target keeps this bucket
    * @param hasVersions true if the other bucket has versioning
    * @param count counts the copies
+   * @param memory of all copies to the place of the target, in KiB
    */
   public BucketBackup(
       Index index,
@@ -98,6 +101,7 @@ public final class BucketBackup implements Consumer {
       Backup form,
       boolean hasVersions,
       CopyProgress.Count count,
+      Semaphore memory,
       Throttle throttle,
       ComparisonSteps steps) {
     this.index = index;
@@ -111,6 +115,7 @@ public final class BucketBackup implements Consumer {
     this.form = form;
     this.hasVersions = hasVersions;
     this.count = count;
+    this.memory = memory;
     this.throttle = throttle;
     this.steps = steps;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
@@ -368,6 +373,7 @@ public final class BucketBackup implements Consumer {
         .flatMap(Rule::storageClass)
         .ifPresent(name -> storageClass.add("x-amz-storage-class", name));
     var more = storageClass.build().and(kmsKeys.apply(info));
+    memory.acquire(VersionCopier.COPY_KIB);
     try {
       if (version.bytes() <= VersionCopier.MAX_BUFFERED_BYTES) {
         var object = read("GET", version, BodyHandlers.ofByteArray());
@@ -408,6 +414,8 @@ public final class BucketBackup implements Consumer {
         failed.add(info, refused.reason());
       }
       return false;
+    } finally {
+      memory.release(VersionCopier.COPY_KIB);
     }
   }
 

@@ -69,9 +69,6 @@ final class BucketReplica implements Consumer {
   /** Memory for a request with several versions. */
   private static final int ARCHIVE_KIB = 4 << 10;
 
-  /** Memory for the copy of one version, of any size: buffers of two connections, and its bytes. */
-  private static final int COPY_KIB = 64 + 4 * (VersionCopier.MAX_BUFFERED_BYTES >> 10);
-
   private static final String STANDARD = "STANDARD";
   private static final int BAD_REQUEST = 400;
   private static final int FORBIDDEN = 403;
@@ -676,11 +673,11 @@ final class BucketReplica implements Consumer {
   /** Copies a version as soon as there is memory for it. */
   private void copyWithin(ListedVersion version, Headers more)
       throws IOException, InterruptedException {
-    memory.acquire(COPY_KIB);
+    memory.acquire(VersionCopier.COPY_KIB);
     try {
       copier.copy(source, version, more);
     } finally {
-      memory.release(COPY_KIB);
+      memory.release(VersionCopier.COPY_KIB);
     }
   }
 

@@ -282,6 +282,7 @@ public final class Replication implements Consumers {
     try {
       var connection = connect(target);
       var owner = own.actingFor(bucket.owner());
+      var buffers = memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true));
       var consumer =
           switch (target.form()) {
             case Form.Replica() ->
@@ -296,7 +297,7 @@ public final class Replication implements Consumers {
                     cipher,
                     targets.progress().of(bucket.id(), name),
                     connection.parallelCount,
-                    memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true)),
+                    buffers,
                     throttle(target),
                     steps);
             case Form.Backup form ->
@@ -311,6 +312,7 @@ public final class Replication implements Consumers {
                     form,
                     connection.hasVersions,
                     targets.progress().of(bucket.id(), name),
+                    buffers,
                     throttle(target),
                     steps);
           };

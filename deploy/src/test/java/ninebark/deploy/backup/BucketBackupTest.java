@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.migrate.Throttle;
 import ninebark.deploy.s3.S3Client;
@@ -90,6 +91,7 @@ class BucketBackupTest {
               form,
               false,
               new CopyProgress(Instant.EPOCH, List::of).of(bucket.id(), "any"),
+              new Semaphore(1 << 20),
               new Throttle(0),
               steps);
       for (int step = 0; step < 4; step++) {

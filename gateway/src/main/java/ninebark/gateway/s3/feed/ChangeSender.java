@@ -51,8 +51,8 @@ public final class ChangeSender implements AutoCloseable {
    */
   private static final long SAVE_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** Maximum buckets whose changes are sent to one consumer at the same time. */
-  private static final int MAX_BUCKETS_PER_CONSUMER = 8;
+  /** More unread changes of a bucket are a backlog. */
+  private static final int MAX_NEW_CHANGES = 500;
 
   /** Time after which a bucket lets others take their turn, and its rules are read again. */
   private static final long MAX_NANOS = Duration.ofSeconds(5).toNanos();
@@ -69,11 +69,30 @@ public final class ChangeSender implements AutoCloseable {
   private final Counter missed;
   private final ExecutorService deliveries = Executors.newVirtualThreadPerTaskExecutor();
   private final Map<Recipient, Delivery> running = new ConcurrentHashMap<>();
-  private final Map<String, Semaphore> slots = new ConcurrentHashMap<>();
+  private final Map<Slots, Semaphore> slots = new ConcurrentHashMap<>();
   private volatile long waiting;
 
   /** Written before the first changes are sent. */
   private BooleanSupplier isBackgroundLeader = () -> false;
+
+  /** The kinds of turns. Each has slots of its own, so that short turns wait for no long ones. */
+  private enum Turn {
+    NEW_CHANGES(32),
+    BACKLOG(8),
+    COMPARISON(8);
+
+    /** Maximum buckets with such a turn for one receiver, which limits the memory. */
+    final int slotCount;
+
+    Turn(int slotCount) {
+      this.slotCount = slotCount;
+    }
+  }
+
+  /**
+   * @param receiver a destination of notifications, or another store with all of its buckets
+   */
+  private record Slots(String receiver, Turn turn) {}
 
   /** A consumer of a bucket. */
   private record Recipient(BucketId id, String bucket, String name) {}
@@ -116,6 +135,18 @@ public final class ChangeSender implements AutoCloseable {
     Progress of(ChangeFeed feed, String consumer) {
       return progress.computeIfAbsent(
           feed.partition(), _ -> new Progress(feed.positions().get(consumer)));
+    }
+
+    Turn nextTurn(String consumer) {
+      if (comparison.isPresent()) {
+        return Turn.COMPARISON;
+      }
+      long unread = 0;
+      for (var feed : feeds) {
+        unread += feed.last() - Math.max(feed.positions().get(consumer), of(feed, consumer).read);
+      }
+      // The changes from an outage may be throttled, also if they are few.
+      return failures == 0 && unread <= MAX_NEW_CHANGES ? Turn.NEW_CHANGES : Turn.BACKLOG;
     }
 
     void succeed() {
@@ -277,11 +308,10 @@ public final class ChangeSender implements AutoCloseable {
     }
     delivery.isRunning = true;
     var name = recipient.name();
-    var slot = slots.computeIfAbsent(name, _ -> new Semaphore(MAX_BUCKETS_PER_CONSUMER, true));
     deliveries.execute(
         () -> {
           try {
-            deliver(name, delivery, slot);
+            deliver(name, delivery);
             delivery.succeed();
           } catch (InterruptedException | InterruptedIOException _) {
             // The server is stopping. Another process continues.
@@ -312,18 +342,27 @@ public final class ChangeSender implements AutoCloseable {
             () -> failure instanceof ConnectException ? "connection refused" : failure.toString());
   }
 
+  /** Returns the slots of which the next turn of a delivery needs one. */
+  private Semaphore slotsFor(String name, Delivery delivery) {
+    // The name of a copy ends with its bucket.
+    var key =
+        ChangeFeed.isReplication(name)
+            ? new Slots(name.substring(0, name.lastIndexOf(':')), delivery.nextTurn(name))
+            : new Slots(name, Turn.BACKLOG);
+    return slots.computeIfAbsent(key, _ -> new Semaphore(key.turn().slotCount, true));
+  }
+
   /**
-   * Sends all changes of a bucket to a consumer, and returns when there are no more.
-   *
-   * @param slot taken for each turn, so that no bucket waits for ever
+   * Sends all changes of a bucket to a consumer, and returns when there are no more. Takes a slot
+   * for each turn, so that no bucket waits for ever.
    */
-  private void deliver(String name, Delivery delivery, Semaphore slot)
-      throws IOException, InterruptedException {
+  private void deliver(String name, Delivery delivery) throws IOException, InterruptedException {
     delivery.oldest = delivery.oldest.or(() -> Optional.of(clock.instant()));
     // One for all partitions. So changes of a key that a split has moved stay in order.
     var window = new SendingWindow(deliveries, listener(name), System::nanoTime);
     try {
       for (boolean isFirst = true, isDone = false; !isDone; isFirst = false) {
+        var slot = slotsFor(name, delivery);
         slot.acquire();
         try {
           // The newest rules and partitions.

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
@@ -47,6 +48,9 @@ class ChangeSenderTest {
   private final ShortFeeds index = new ShortFeeds();
   private final List<Feed> feeds = new CopyOnWriteArrayList<>();
   private final Set<String> received = ConcurrentHashMap.newKeySet();
+
+  /** The buckets whose changes have begun to arrive, and never finish. */
+  private final Set<String> slowBuckets = ConcurrentHashMap.newKeySet();
 
   /** The gaps of each call of {@link Consumer#miss}. */
   private final List<List<Consumer.Gap>> misses = new CopyOnWriteArrayList<>();
@@ -178,7 +182,12 @@ class ChangeSenderTest {
     }
 
     @Override
-    public boolean receive(Change change) {
+    public boolean receive(Change change) throws InterruptedException {
+      var bucket = change.key().value().replaceFirst("/.*", "");
+      if (bucket.startsWith("slow")) {
+        slowBuckets.add(bucket);
+        waitForEver();
+      }
       received.add(change.key().value());
       return true;
     }
@@ -306,6 +315,26 @@ class ChangeSenderTest {
     sendUntil(() -> hasReceived(feed, 10));
 
     assertThat(starts).containsExactly("", "half", setsRules ? "" : "half");
+  }
+
+  private static void waitForEver() throws InterruptedException {
+    new CountDownLatch(1).await();
+  }
+
+  @Test
+  void few_backlogs_and_comparisons_go_to_a_site_at_once_and_new_changes_pass_them() {
+    for (int i = 0; i < 20; i++) {
+      add(new Feed(bucket("slow" + i), 0, COPY + "slow" + i, 0, KEPT_COUNT));
+      add(new Feed(bucket("first" + i), 0, COPY + "first" + i, ChangeFeed.NOTHING, 0));
+    }
+    whileMissing = ChangeSenderTest::waitForEver;
+    sendUntil(() -> slowBuckets.size() >= 8 && misses.size() >= 8);
+
+    var feed = add(new Feed(bucket("photos"), 0, COPY + "photos", 0, 3));
+    sendUntil(() -> hasReceived(feed, 3));
+
+    assertThat(slowBuckets).hasSize(8);
+    assertThat(misses).hasSize(8);
   }
 
   @Test
