@@ -98,6 +98,7 @@ final class RaftReplica implements AutoCloseable {
   private final RaftClientAsynchronousProtocol direct;
   private final RaftServer.Division division;
   private final ReplicaService service;
+  private final LogPurge logPurge;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final AtomicBoolean isFlushing = new AtomicBoolean();
@@ -107,6 +108,7 @@ final class RaftReplica implements AutoCloseable {
 
   private RaftReplica(
       IndexLimits config,
+      IndexFolder folder,
       RatisStateMachine stateMachine,
       RaftServer server,
       HostedGroups groups,
@@ -122,6 +124,7 @@ final class RaftReplica implements AutoCloseable {
     this.server = server;
     this.division = division;
     this.service = service;
+    this.logPurge = new LogPurge(config, folder, division);
     // The division accepts requests directly, without a hop through the server's thread pool.
     this.direct = division instanceof RaftClientAsynchronousProtocol takes ? takes : server;
   }
@@ -194,6 +197,7 @@ final class RaftReplica implements AutoCloseable {
       var replica =
           new RaftReplica(
               config,
+              folder,
               stateMachine,
               server,
               groups,
@@ -253,7 +257,15 @@ final class RaftReplica implements AutoCloseable {
     }
     var replica =
         new RaftReplica(
-            config, stateMachine, server, groups, false, settings, server.getDivision(id), service);
+            config,
+            folder,
+            stateMachine,
+            server,
+            groups,
+            false,
+            settings,
+            server.getDivision(id),
+            service);
     replica.serveOthers();
     syncNew(folder);
     return replica;
@@ -408,7 +420,6 @@ final class RaftReplica implements AutoCloseable {
     // {@link #snapshotIfDue} applies our own thresholds in bytes and entries.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
-    RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, config.logTailEntries());
     RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
 
@@ -601,7 +612,10 @@ final class RaftReplica implements AutoCloseable {
     try {
       if (shortensLog) {
         stateMachine.flushAhead();
-        var _ = snapshot().whenComplete((reply, failure) -> isFlushing.set(false));
+        var _ =
+            snapshot()
+                .thenRun(() -> logPurge.purgeUnneeded(stateMachine.snapshotIndex()))
+                .whenComplete((_, _) -> isFlushing.set(false));
       } else {
         stateMachine.flushRows();
         isFlushing.set(false);
@@ -613,11 +627,12 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
-  /** Purges log entries that are no longer needed. */
+  /** Purges the log entries that this replica does not need, even if a follower needs them. */
   void shrinkLog() throws IOException {
     stateMachine.flushAhead();
     try {
       snapshot().get(SNAPSHOT_SECONDS, TimeUnit.SECONDS);
+      logPurge.purgeBefore(stateMachine.snapshotIndex());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while the log of the index was purged");

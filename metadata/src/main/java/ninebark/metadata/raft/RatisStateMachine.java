@@ -23,6 +23,7 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachineStorage;
@@ -277,7 +278,8 @@ final class RatisStateMachine extends BaseStateMachine {
       rows.store().flush();
     }
     publishSnapshot();
-    return snapshot.index();
+    // Ratis would purge the log up to the returned index. LogPurge does that instead.
+    return RaftLog.INVALID_LOG_INDEX;
   }
 
   /** In a group, a flushed position counts as a snapshot only once its checkpoint exists. */

@@ -15,9 +15,11 @@ import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.storagenode.file.Folders;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +27,9 @@ class MembersTest {
   /** So small that a replica which misses a few hundred entries needs a snapshot. */
   private static final IndexLimits SMALL =
       IndexLimits.DEFAULT.withSnapshots(20, 1 << 20, 5, 64 << 10);
+
+  /** Name of Ratis' hook in front of each received chunk of a snapshot. */
+  private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
 
   @TempDir Path folder;
 
@@ -38,7 +43,7 @@ class MembersTest {
   /**
    * Writes until a replica has purged the beginning of its log, which it does in the background.
    */
-  private static void awaitPurgedLog(Index index, Bucket bucket, Path replica) throws Exception {
+  static void awaitPurgedLog(Index index, Bucket bucket, Path replica) throws Exception {
     TestGroup.await(
         "a purged log",
         () -> {
@@ -79,6 +84,96 @@ class MembersTest {
       group.commonHash();
       assertThat(group.panics).isEmpty();
     }
+  }
+
+  @Test
+  void the_leader_keeps_the_entries_after_a_snapshot_that_it_still_sends() throws Exception {
+    var limits = IndexLimits.DEFAULT.withSnapshots(100_000, 64 << 10, 1, 32 << 10);
+    var arrival = new CompletableFuture<Void>();
+    try (var group = new TestGroup(folder, 3, limits);
+        var remote = group.connect()) {
+      group.startAll();
+      var bucket = GroupTest.bucket(remote);
+      var large = RaftIndexTest.put(bucket, "large", "x".repeat(16_000));
+      var small = RaftIndexTest.put(bucket, "small", "x");
+      var behind = group.follower();
+      group.commonHash();
+      group.stop(behind);
+      // This is more than a leader keeps for a follower.
+      for (int i = 0; i < 50; i++) {
+        remote.submit(large);
+      }
+      for (var peer : group.group.peers()) {
+        if (!peer.id().equals(behind)) {
+          var replica = group.folderOf(peer.id());
+          TestGroup.await(
+              "a log that is purged, although a follower needs it",
+              () -> {
+                remote.submit(small);
+                return firstEntry(replica) > 10 ? replica : null;
+              });
+        }
+      }
+      var sent = delaySnapshots(group.group, arrival);
+      group.start(behind);
+      long sentIndex = sent.get(1, TimeUnit.MINUTES);
+      var leader = group.folderOf(group.leader());
+
+      // When the second checkpoint exists, the log was purged after the first one.
+      for (int round = 0; round < 2; round++) {
+        long before = newestCheckpoint(leader);
+        for (int i = 0; i < 5; i++) {
+          remote.submit(large);
+        }
+        TestGroup.await(
+            "a newer checkpoint",
+            () -> {
+              remote.submit(small);
+              return newestCheckpoint(leader) > before ? leader : null;
+            });
+      }
+
+      assertThat(firstEntry(leader)).isLessThanOrEqualTo(sentIndex);
+      arrival.complete(null);
+      group.commonHash();
+      assertThat(group.panics).isEmpty();
+    } finally {
+      arrival.complete(null);
+      CodeInjectionForTesting.remove(INSTALL_SNAPSHOT);
+    }
+  }
+
+  /** Delays the snapshots of a group until their arrival; returns the index of the first one. */
+  private static CompletableFuture<Long> delaySnapshots(
+      IndexGroup group, CompletableFuture<Void> arrival) {
+    var first = new CompletableFuture<Long>();
+    CodeInjectionForTesting.put(
+        INSTALL_SNAPSHOT,
+        (_, _, arguments) -> {
+          var request = (InstallSnapshotRequestProto) arguments[0];
+          var id = request.getServerRequest().getRaftGroupId().getId();
+          if (id.equals(group.raftId().toByteString())) {
+            first.complete(request.getSnapshotChunk().getTermIndex().getIndex());
+            arrival.completeOnTimeout(null, 1, TimeUnit.MINUTES).join();
+          }
+          return true;
+        });
+    return first;
+  }
+
+  private static long firstEntry(Path replica) throws Exception {
+    return TestGroup.files(replica, "log_*").stream()
+        .map(file -> file.getFileName().toString().replaceAll("\\D*(\\d+).*", "$1"))
+        .mapToLong(Long::parseLong)
+        .min()
+        .orElseThrow();
+  }
+
+  private static long newestCheckpoint(Path replica) throws Exception {
+    return TestGroup.files(replica.resolve("checkpoints"), "[0-9]*-[0-9]*").stream()
+        .mapToLong(checkpoint -> Long.parseLong(checkpoint.toString().replaceAll(".*-", "")))
+        .max()
+        .orElseThrow();
   }
 
   /** Ratis repeats a request if the first response is late. */

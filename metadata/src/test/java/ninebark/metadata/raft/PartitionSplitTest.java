@@ -175,6 +175,9 @@ class PartitionSplitTest {
         var key = RegisterLoad.key(i % REGISTERS).value() + i;
         clients.getFirst().submit(RaftIndexTest.put(bucket, key, body));
       }
+      for (var id : List.of("r1", "r2")) {
+        MembersTest.awaitPurgedLog(clients.getFirst(), bucket, replicas.folderOf(id));
+      }
       replicas.start("r3");
       TestGroup.awaitPatiently(
           "three equal replicas of both partitions",
