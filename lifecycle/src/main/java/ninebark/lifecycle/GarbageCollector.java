@@ -278,10 +278,16 @@ public final class GarbageCollector implements AutoCloseable {
   }
 
   /** Deletes the responses of uploads that were completed long ago. */
-  private long deleteCompletedUploads() throws IOException {
-    index.submit(
+  long deleteCompletedUploads() throws IOException {
+    var forget =
         new Command.ForgetCompletedUploads(
-            clock.millis() - COMPLETED_UPLOAD_AGE.toMillis(), COMPLETED_BATCH));
+            clock.millis() - COMPLETED_UPLOAD_AGE.toMillis(), COMPLETED_BATCH);
+    for (var partition : index.partitions()) {
+      boolean isFinished = false;
+      while (!isFinished && !Thread.currentThread().isInterrupted()) {
+        isFinished = partition.submit(forget).isFinished();
+      }
+    }
     return 0;
   }
 

@@ -22,7 +22,9 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.Test;
 
 class GarbageCollectorTest {
   private static final GroupId GROUP = new GroupId(0);
+  private static final ObjectKey KEY = new ObjectKey("key");
   private static final GarbageCollectionConfig CONFIG =
       new GarbageCollectionConfig(Duration.ofMinutes(15), Duration.ofDays(1));
 
@@ -97,6 +100,26 @@ class GarbageCollectorTest {
   }
 
   @Test
+  void one_pass_forgets_all_uploads_that_were_completed_long_ago() throws IOException {
+    var uploads = new ArrayList<UploadId>();
+    for (int i = 1; i <= 1_001; i++) {
+      var upload = createUpload(i);
+      putPart(upload, 1, new StripeId(now.toEpochMilli(), i));
+      var parts = List.of(new Command.CompletedPart(1, new ETag("e")));
+      index.submit(
+          new Command.CompleteUpload(
+              bucket.id(), KEY, upload, parts, new ETag("e"), List.of(), Precondition.NONE));
+      uploads.add(upload);
+    }
+    assertThat(uploads).allMatch(this::isRemembered);
+    now = now.plus(Duration.ofHours(25));
+
+    garbageCollector.deleteCompletedUploads();
+
+    assertThat(uploads).noneMatch(this::isRemembered);
+  }
+
+  @Test
   void while_disks_are_nearly_full_the_oldest_unused_garbage_is_erased_until_there_is_space()
       throws IOException {
     for (int i = 0; i < 100; i++) {
@@ -132,6 +155,32 @@ class GarbageCollectorTest {
     assertThat(commit("late", late)).isInstanceOf(Reply.PutObject.BelowGcWatermark.class);
     var young = disk.put(new StripeId(now.toEpochMilli(), 3));
     assertThat(commit("young", young)).isInstanceOf(Reply.PutObject.Stored.class);
+  }
+
+  private UploadId createUpload(int number) {
+    var upload = new UploadId("%032x".formatted(number));
+    index.submit(
+        new Command.CreateUpload(
+            bucket.id(),
+            KEY,
+            upload,
+            number,
+            "STANDARD",
+            new AccountId("a"),
+            List.of(),
+            Optional.empty()));
+    return upload;
+  }
+
+  private void putPart(UploadId upload, int number, StripeId stripe) {
+    var content = new Content.Striped(List.of(new Extent(stripe, GROUP, 100, 100)));
+    index.submit(
+        new Command.PutPart(
+            bucket.id(), KEY, upload, number, new ETag("e"), 100, List.of(), content));
+  }
+
+  private boolean isRemembered(UploadId upload) {
+    return index.query(new Query.FindCompletedUpload(bucket.id(), KEY, upload)).isPresent();
   }
 
   private StripeId store(String key, long serial) throws IOException {

@@ -278,8 +278,9 @@ public sealed interface Command<R extends Reply> {
   record MoveStripe(long partition, ExtentReference reference, StripeId oldStripe, Extent newExtent)
       implements Root<Reply.MoveStripe> {}
 
-  /** Removes the saved replies of uploads that were completed at or before this moment. */
-  record ForgetCompletedUploads(long beforeMillis, int limit) implements Root<Reply.Done> {}
+  /** Removes one partition's saved replies of uploads completed at or before this moment. */
+  record ForgetCompletedUploads(long beforeMillis, int limit)
+      implements Root<Reply.ForgetCompletedUploads> {}
 
   /**
    * Splits this partition. From this log entry on, a new one has the keys from this position on,

@@ -41,6 +41,11 @@ public sealed interface Reply {
    */
   record TrimPartition(boolean isFinished) implements Reply {}
 
+  /**
+   * @param isFinished false if the limit was reached, so that more replies may be left
+   */
+  record ForgetCompletedUploads(boolean isFinished) implements Reply {}
+
   /** The source of a rename belongs to another partition than the target. */
   record RenameElsewhere() implements Reply {}
 

@@ -509,7 +509,6 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private static boolean isForAll(Command<?> command) {
     return command instanceof Command.RaiseGcWatermark
         || command instanceof Command.RaiseFeatureLevel
-        || command instanceof Command.ForgetCompletedUploads
         || command instanceof Command.SetAccountQuota;
   }
 

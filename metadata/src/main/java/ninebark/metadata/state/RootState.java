@@ -112,7 +112,7 @@ final class RootState {
       case Command.AssignPartitionNumber() -> new Reply.PartitionNumber(batch.nextPartition());
       case Command.MoveStripe move -> StripeReplacement.evaluate(batch, move);
       case Command.ForgetCompletedUploads(long beforeMillis, int limit) ->
-          done(() -> removeCompletedUploads(beforeMillis, limit));
+          removeCompletedUploads(beforeMillis, limit);
     };
   }
 
@@ -575,13 +575,15 @@ final class RootState {
     }
   }
 
-  private void removeCompletedUploads(long beforeMillis, int limit) {
+  private Reply.ForgetCompletedUploads removeCompletedUploads(long beforeMillis, int limit) {
     var until =
         RowKeys.completedSince(beforeMillis == Long.MAX_VALUE ? beforeMillis : beforeMillis + 1);
-    for (var row : rows.first(limit, Family.COMPLETED, RowKeys.completedSince(0), until)) {
+    var due = rows.first(limit, Family.COMPLETED, RowKeys.completedSince(0), until);
+    for (var row : due) {
       rows.delete(Family.COMPLETED, row.key());
       rows.delete(Family.COMPLETED, RowKeys.completedOf(row.key()));
     }
+    return new Reply.ForgetCompletedUploads(due.size() < limit);
   }
 
   /** Aborts some uploads of deleted buckets. */

@@ -325,7 +325,7 @@ final class IndexModel {
       }
       case Command.ForgetCompletedUploads _ -> {
         buckets.values().forEach(bucket -> bucket.completed.clear());
-        yield new Reply.Done();
+        yield new Reply.ForgetCompletedUploads(true);
       }
       case Command.RemoveGarbage forget -> new Reply.Done();
       case Command.Root<?> other -> throw notModelled(other);
