@@ -207,14 +207,34 @@ public final class GarbageCollector implements AutoCloseable {
 
   private long eraseGarbage(Index partition, long before) throws IOException {
     long erased = 0;
+    Optional<GarbageId> after = Optional.empty();
     while (!Thread.currentThread().isInterrupted()) {
-      List<Garbage> rows = partition.query(new Query.ListGarbage(before, BATCH_COUNT));
-      if (rows.isEmpty()) {
-        return erased;
+      List<Garbage> rows = partition.query(new Query.ListGarbage(after, before, BATCH_COUNT));
+      if (!rows.isEmpty()) {
+        erased += erase(partition, rows);
+        var finished = lastFinished(rows, before);
+        after = finished.isPresent() ? finished : after;
+      } else if (after.isPresent()) {
+        // Only a listing from the start finds rows that are dated by a clock that was ahead.
+        after = Optional.empty();
+      } else {
+        break;
       }
-      erased += erase(partition, rows);
     }
     return erased;
+  }
+
+  /**
+   * Returns the last row of a page behind which the listing may continue. So RocksDB need not step
+   * over the deleted rows. The last content of the page may have further parts.
+   */
+  private static Optional<GarbageId> lastFinished(List<Garbage> page, long before) {
+    var unfinished = page.getLast().parts();
+    return page.reversed().stream()
+        .filter(row -> unfinished.isEmpty() || !row.parts().equals(unfinished))
+        .map(Garbage::id)
+        .filter(id -> id.sinceMillis() < before)
+        .findFirst();
   }
 
   /**

@@ -19,6 +19,8 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.ForwardingIndex;
+import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -48,12 +50,33 @@ class GarbageCollectorTest {
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final InstantSource clock = () -> now;
   private final MemoryIndex index = new MemoryIndex(clock);
+  private int listingsFromStartCount;
+  private final ForwardingIndex counting =
+      new ForwardingIndex() {
+        @Override
+        public Index index() {
+          return index;
+        }
+
+        @Override
+        public List<Index> partitions() {
+          return List.of(this);
+        }
+
+        @Override
+        public <R> R query(Query<R> query) {
+          if (query instanceof Query.ListGarbage list && list.after().isEmpty()) {
+            listingsFromStartCount++;
+          }
+          return index.query(query);
+        }
+      };
   private final StripeSet disk = new StripeSet();
   private Instant unusedBefore = Instant.EPOCH;
   private final List<Long> gcWatermarks = new ArrayList<>();
   private final GarbageCollector garbageCollector =
       new GarbageCollector(
-          index,
+          counting,
           disk.stripes(),
           new GarbageCollector.EarlyErasure() {
             @Override
@@ -97,6 +120,29 @@ class GarbageCollectorTest {
     assertThat(garbageCollector.eraseGarbage()).isEqualTo(1);
     assertThat(disk.stripesHeld()).isEmpty();
     assertThat(garbageCollector.eraseGarbage()).isZero();
+  }
+
+  /** A listing from the start steps over all rows that were just deleted. */
+  @Test
+  void each_page_of_garbage_is_listed_behind_the_last_one() throws IOException {
+    for (int i = 0; i <= 400; i++) {
+      store("key", i);
+    }
+    // Its parts are on three pages.
+    var upload = createUpload(1);
+    for (int number = 1; number <= 700; number++) {
+      putPart(upload, number, disk.put(new StripeId(now.toEpochMilli(), 1_000 + number)));
+    }
+    index.submit(new Command.AbortUpload(bucket.id(), KEY, upload));
+    for (int i = 2_000; i < 2_600; i++) {
+      store("key", i);
+    }
+    now = now.plus(Duration.ofMinutes(16));
+
+    assertThat(garbageCollector.eraseGarbage()).isEqualTo(1_700);
+
+    assertThat(disk.stripesHeld()).extracting(StripeId::serial).containsExactly(2_599L);
+    assertThat(listingsFromStartCount).isEqualTo(2);
   }
 
   @Test
