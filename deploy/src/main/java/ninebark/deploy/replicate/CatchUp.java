@@ -42,7 +42,7 @@ final class CatchUp {
   /** With so many processors, all copies together need half of them at most. */
   private static final int ENOUGH_PROCESSORS = 16;
 
-  /** Limits each pause, and the time by which a backlog counts as late. */
+  /** The most time by which a backlog counts as early or late. It also limits each pause. */
   private static final long MAX_LEAD_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Time after which a consumer that gets no changes is forgotten. */
@@ -103,10 +103,10 @@ final class CatchUp {
     }
     var backlog = advance(backlogs.getOrDefault(recipient, new Backlog(newest, now)), newest, now);
     backlogs.put(recipient, backlog);
-    if (!yields(recipient)) {
+    if (!sample.isBusy || backlog.dueNanos - now <= 0) {
       return 0;
     }
-    long wait = Math.clamp(nextNanos - now, 0, Math.min(backlog.dueNanos - now, MAX_LEAD_NANOS));
+    long wait = Math.clamp(nextNanos - now, 0, backlog.dueNanos - now);
     long copies = changes.stream().mapToLong(each -> 1 + each.length() / BYTES_PER_COPY).sum();
     long rate = (long) COPIES_PER_PROCESSOR * Math.max(1, processorCount - 1);
     nextNanos = now + wait + copies * 1_000_000_000L / rate;
@@ -120,7 +120,8 @@ final class CatchUp {
     }
     long lead = Math.max(backlog.dueNanos - now, -MAX_LEAD_NANOS);
     long written = TimeUnit.NANOSECONDS.convert(Duration.between(backlog.newest, newest));
-    return new Backlog(newest, now + lead + written / SPEED_UP);
+    // A long pause of the writers must not allow as long a delay of what they write afterwards.
+    return new Backlog(newest, now + Math.min(lead + written / SPEED_UP, MAX_LEAD_NANOS));
   }
 
   private void takeSample(long now) {

@@ -118,6 +118,14 @@ class CatchUpTest {
   }
 
   @Test
+  void a_long_pause_of_the_writers_does_not_delay_the_changes_after_it() {
+    var catchUp = catchUp(300, PROCESSORS);
+    catchUp.reserve(PHOTOS, List.of(change(Instant.EPOCH.minus(Duration.ofDays(2)), 1)));
+
+    assertThat(secondsToCatchUp(catchUp, 1_000, 4096)).isLessThan(CUT.toSeconds() / 2.0 + 20);
+  }
+
+  @Test
   void new_changes_never_wait() {
     var catchUp = catchUp(300, PROCESSORS);
     for (nanos = 0; nanos < 10_000_000_000L; nanos += 1_000_000) {
