@@ -35,6 +35,7 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -43,6 +44,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -76,6 +78,9 @@ public final class RocksRowStore implements AutoCloseable {
    * their keys are compacted.
    */
   private static final double BLOB_GC_CUTOFF = 0.25;
+
+  /** A file is compacted if nine in ten of so many consecutive rows are deleted. */
+  private static final int DELETED_RUN = 10_000;
 
   private final RocksDB db;
   private final Map<Family, ColumnFamilyHandle> families;
@@ -259,7 +264,7 @@ public final class RocksRowStore implements AutoCloseable {
             .setPinTopLevelIndexAndFilter(true)
             .setPinL0FilterAndIndexBlocksInCache(true);
     var options =
-        new ColumnFamilyOptions()
+        compactingDeletedRows()
             .setTableFormatConfig(table)
             .setWriteBufferSize(memtableBytes)
             .setArenaBlockSize(ARENA_BYTES)
@@ -289,6 +294,22 @@ public final class RocksRowStore implements AutoCloseable {
           .setBlobGarbageCollectionForceThreshold(0.5);
     }
     return options;
+  }
+
+  /**
+   * Returns options with which RocksDB compacts each file that has a long run of deleted rows, as
+   * trimming, lifecycle rules and queues leave them. Otherwise the deleted rows keep their space
+   * until new ones arrive, and each scan steps over them.
+   */
+  private static ColumnFamilyOptions compactingDeletedRows() {
+    // Only the options of a whole database have this setter.
+    try (var options = new Options();
+        var collector =
+            TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                DELETED_RUN, DELETED_RUN * 9 / 10, 0)) {
+      options.setTablePropertiesCollectorFactory(List.of(collector));
+      return new ColumnFamilyOptions(options);
+    }
   }
 
   /** Returns a view that always reads the current rows. */
@@ -396,8 +417,8 @@ public final class RocksRowStore implements AutoCloseable {
   public long bytes() throws IOException {
     long sum = 0;
     for (var family : families.values()) {
+      // It includes the bodies in blob files, without the deleted ones.
       sum += property(family, "rocksdb.estimate-live-data-size");
-      sum += property(family, "rocksdb.live-blob-file-size");
     }
     return sum;
   }
@@ -495,10 +516,16 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
+  /**
+   * @param options for this search alone; closed afterwards
+   */
   private Optional<Row> last(ReadOptions options, Family family, byte[] atMost, byte[] atLeast) {
-    try (var iterator = db.newIterator(families.get(family), options)) {
+    // Without the bound, RocksDB would step over all deleted rows before the range.
+    try (var start = new Slice(atLeast);
+        var bounded = options.setIterateLowerBound(start);
+        var iterator = db.newIterator(families.get(family), bounded)) {
       iterator.seekForPrev(atMost);
-      if (iterator.isValid() && Arrays.compareUnsigned(iterator.key(), atLeast) >= 0) {
+      if (iterator.isValid()) {
         return Optional.of(new Row(iterator.key(), iterator.value()));
       }
       iterator.status();
@@ -522,7 +549,7 @@ public final class RocksRowStore implements AutoCloseable {
 
     @Override
     public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-      return RocksRowStore.this.last(options, family, atMost, atLeast);
+      return RocksRowStore.this.last(new ReadOptions(), family, atMost, atLeast);
     }
 
     @Override
@@ -543,7 +570,8 @@ public final class RocksRowStore implements AutoCloseable {
 
     @Override
     public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-      return RocksRowStore.this.last(options, family, atMost, atLeast);
+      return RocksRowStore.this.last(
+          new ReadOptions().setSnapshot(snapshot), family, atMost, atLeast);
     }
 
     @Override

@@ -3,6 +3,7 @@ package ninebark.metadata.rocks;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,17 +11,23 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.PerfLevel;
+import org.rocksdb.RocksDB;
 
 class RocksRowStoreTest {
   private static final byte[] KEY = {'k'};
@@ -63,6 +70,64 @@ class RocksRowStoreTest {
           var row = after.live().get(family, KEY).orElseThrow();
           assertThat(ByteBuffer.wrap(row).getInt()).isEqualTo((int) after.applied().index());
         }
+      }
+    }
+  }
+
+  @Test
+  void a_search_backwards_does_not_step_over_deleted_rows_before_its_range() throws Exception {
+    try (var memory = new RocksMemory(8 << 20, 8 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory);
+        var any = RocksDB.open(folder.resolve("other").toString())) {
+      var changes = new Draft(store.live());
+      IntStream.range(0, 1_000).forEach(row -> changes.delete(Family.VERSIONS, key(row)));
+      store.write(changes, new AppliedPosition(1, 1));
+      // These counters belong to the thread, whichever database it reads.
+      any.setPerfLevel(PerfLevel.ENABLE_COUNT);
+      var counters = any.getPerfContext();
+      counters.reset();
+
+      try (var view = store.view()) {
+        assertThat(view.last(Family.VERSIONS, key(1_001), key(1_000))).isEmpty();
+      }
+      assertThat(store.live().last(Family.VERSIONS, key(1_001), key(1_000))).isEmpty();
+
+      assertThat(counters.getInternalDeleteSkippedCount()).isLessThan(10);
+    }
+  }
+
+  /** Otherwise the half of a partition that was split for its size would be split again. */
+  @Test
+  void a_range_of_deleted_rows_and_their_bodies_soon_no_longer_count() throws Exception {
+    int count = 40_000;
+    try (var memory = new RocksMemory(8 << 20, 64 << 20);
+        var store = RocksRowStore.open(folder.resolve("rows"), memory)) {
+      var random = new Random(1);
+      var added = new Draft(store.live());
+      for (int row = 0; row < count; row++) {
+        for (var family : List.of(Family.OBJECTS, Family.CONTENTS)) {
+          var value = new byte[family == Family.OBJECTS ? 400 : 1_024];
+          random.nextBytes(value);
+          added.put(family, key(row), value);
+        }
+      }
+      store.write(added, new AppliedPosition(1, 1));
+      store.flush();
+      long before = store.bytes();
+      assertThat(before).isCloseTo(count * (400 + 1_024L), withinPercentage(10));
+
+      var deleted = new Draft(store.live());
+      for (int row = 0; row < count * 2 / 5; row++) {
+        deleted.delete(Family.OBJECTS, key(row));
+        deleted.delete(Family.CONTENTS, key(row));
+      }
+      store.write(deleted, new AppliedPosition(1, 2));
+      store.flush();
+
+      var deadline = Deadline.after(Duration.ofSeconds(30));
+      while (Math.abs((double) store.bytes() / before - 0.6) > 0.05) {
+        assertThat(deadline.left()).as("%d of %d bytes", store.bytes(), before).isPositive();
+        Thread.sleep(20);
       }
     }
   }
