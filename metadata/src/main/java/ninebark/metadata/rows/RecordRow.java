@@ -59,7 +59,7 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
   /** The consumers of a bucket's changes. */
   public static final RecordRow<ConsumersRow> CONSUMERS = of("consumers", 'K', ConsumersRow.class);
 
-  /** The key of the last row that was trimmed from a range. */
+  /** The key up to which a range of rows is trimmed. */
   public static final RecordRow<byte[]> TRIM_POSITION = of("trim position", 'X', byte[].class);
 
   static <T> RecordRow<T> of(String what, char kind, Class<? super T> type) {

@@ -120,7 +120,7 @@ final class EndedPartition {
   private boolean pack(PartitionBounds bounds) {
     for (var family : OWN) {
       var found = new ArrayList<Row>();
-      try (var walk = rows.scan(family, START, RowKeys.after(START))) {
+      try (var walk = new OwnRows(rows, bounds).scan(family, START, RowKeys.after(START))) {
         for (; walk.isValid() && left > 0; walk.next()) {
           add(found, walk.row());
         }

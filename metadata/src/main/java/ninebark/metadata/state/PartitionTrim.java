@@ -1,6 +1,7 @@
 package ninebark.metadata.state;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -77,8 +78,9 @@ final class PartitionTrim {
 
   /** Returns true unless the rows still contain keys of the next partitions. */
   static boolean isDoneBehind(Rows rows, PartitionBounds bounds) {
-    return Stream.of(Family.OBJECTS, Family.VERSIONS, Family.VERSION_IDS, Family.UPLOADS)
-        .allMatch(family -> rows.first(1, family, OwnRows.endOf(bounds), END).isEmpty());
+    return isDone(rows)
+        || Stream.of(Family.OBJECTS, Family.VERSIONS, Family.VERSION_IDS, Family.UPLOADS)
+            .allMatch(family -> rows.first(1, family, OwnRows.endOf(bounds), END).isEmpty());
   }
 
   private static byte[] rowOf(KeyPosition position) {
@@ -106,21 +108,24 @@ final class PartitionTrim {
   }
 
   private void remove(Family family, byte[] from, byte[] until, Consumer<Row> release) {
-    if (left == 0) {
+    // Without a position, RocksDB would step over all rows removed so far, while other entries
+    // wait.
+    var at = RowKeys.trimPosition(family, from);
+    var start =
+        rows.get(Family.SYSTEM, at)
+            .map(row -> RecordRow.TRIM_POSITION.decode(at, row))
+            .orElse(from);
+    if (left == 0 || Arrays.equals(start, until)) {
       return;
     }
-    // RocksDB would step over all rows that were removed so far, while other entries wait.
-    var at = RowKeys.trimPosition(family, from);
-    var position = rows.get(Family.SYSTEM, at).map(row -> RecordRow.TRIM_POSITION.decode(at, row));
-    var found = rows.first(left, family, position.orElse(from), until);
+    var found = rows.first(left, family, start, until);
     for (var row : found) {
       release.accept(row);
       rows.delete(family, row.key());
       left--;
     }
-    if (!found.isEmpty()) {
-      rows.put(Family.SYSTEM, at, RecordRow.TRIM_POSITION.encode(at, found.getLast().key()));
-    }
+    var position = left > 0 ? until : found.getLast().key();
+    rows.put(Family.SYSTEM, at, RecordRow.TRIM_POSITION.encode(at, position));
   }
 
   private static BucketId bucketOf(Row row) {

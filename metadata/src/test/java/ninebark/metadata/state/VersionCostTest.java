@@ -446,6 +446,16 @@ class VersionCostTest {
     assertThat(rows.all(Family.OBJECTS, new byte[0])).hasSize(20);
   }
 
+  @Test
+  void trimming_does_not_scan_a_range_again_that_it_has_finished() {
+    createBucket(Versioning.ENABLED);
+    putVersions("k2", 100);
+    splitAt("k1");
+    trim();
+
+    assertThat(trim().objectWalks()).isEmpty();
+  }
+
   private void splitAt(String name) {
     var replicas = List.of(new Partition.Replica("r1", "host", 1, "az"));
     submit(
