@@ -38,7 +38,7 @@ import ninebark.storagenode.StripeId;
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
  *            "trimmed"                                      no rows of other partitions are left
- *            "X" family(1) first-key                        how far this range of rows is trimmed
+ *            "X" family "/" first-key                       how far this range of rows is trimmed
  * BUCKETS    "n" name                                       root: the bucket
  *            "o" owner 00 name                              root: buckets of an owner
  *            "i" bucket(8)                                  keyspace: its copy of the bucket
@@ -223,11 +223,8 @@ public final class RowKeys {
    * @param from the first key of a range of rows that belong to another partition
    */
   public static byte[] trimPosition(Family family, byte[] from) {
-    return ByteBuffer.allocate(2 + from.length)
-        .put(trimPositions())
-        .put((byte) family.ordinal())
-        .put(from)
-        .array();
+    var prefix = ascii("X" + family.columnFamily() + "/");
+    return ByteBuffer.allocate(prefix.length + from.length).put(prefix).put(from).array();
   }
 
   // BUCKETS
