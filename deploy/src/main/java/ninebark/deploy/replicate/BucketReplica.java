@@ -89,7 +89,7 @@ final class BucketReplica implements Consumer {
 
   /**
    * New refusals after which a step of a comparison is repeated later. So a refusal of everything
-   * that ends soon leaves nothing out.
+   * that ends soon leaves at most so many versions out, with the status FAILED.
    */
   private static final int MAX_NEW_REFUSALS = 100;
 

@@ -369,8 +369,8 @@ public final class ChangeSender implements AutoCloseable {
           var feeds = new ArrayList<>(confirm(delivery.feeds, name));
           if (isFirst) {
             feeds.forEach(feed -> delivery.of(feed, name).restart(feed.positions().get(name)));
-            dropOutdatedComparison(name, delivery);
           }
+          dropOutdatedComparison(name, delivery);
           isDone =
               feeds.isEmpty()
                   || !isBackgroundLeader.getAsBoolean()
@@ -395,7 +395,7 @@ public final class ChangeSender implements AutoCloseable {
     }
   }
 
-  /** Gives up an interrupted comparison if rules were set since it began, as by a new request. */
+  /** Gives up a comparison if rules were set since it began, as by a new request. */
   private void dropOutdatedComparison(String name, Delivery delivery) throws IOException {
     if (delivery.comparison.isPresent()) {
       var comparison = delivery.comparison.get();
@@ -471,6 +471,11 @@ public final class ChangeSender implements AutoCloseable {
       delivery.failure = window.refusal();
     }
     delivery.oldest = window.oldest();
+    var recently = clock.instant().minusNanos(MAX_NANOS);
+    if (window.hasAccepted() && delivery.oldest.map(recently::isBefore).orElse(true)) {
+      // The outage is over, although the delivery of a busy bucket may never end.
+      delivery.failures = 0;
+    }
     for (var feed : feeds) {
       var progress = delivery.of(feed, name);
       progress.position = window.position(feed.partition(), progress.read);
@@ -584,7 +589,8 @@ public final class ChangeSender implements AutoCloseable {
     boolean isFinished = delivery.steps.runNext(consumer, comparison.gaps());
     delivery.failures = 0;
     delivery.failure = Optional.empty();
-    if (!isFinished) {
+    dropOutdatedComparison(name, delivery);
+    if (!isFinished || delivery.comparison.isEmpty()) {
       return;
     }
     var bucket = comparison.bucket();

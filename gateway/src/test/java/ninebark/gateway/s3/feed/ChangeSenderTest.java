@@ -295,6 +295,28 @@ class ChangeSenderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void rules_that_are_set_during_a_comparison_let_it_begin_again(boolean isLastStep) {
+    var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
+    var beginnings = new CopyOnWriteArrayList<String>();
+    whileMissing =
+        () -> {
+          beginnings.add(steps.bookmark().after());
+          if (misses.size() == 1) {
+            var change = new Command.SetVersioning(feed.bucket.id(), Versioning.ENABLED);
+            feed.bucket = ((Reply.ChangeBucket.Changed) buckets.submit(change)).bucket();
+            if (!isLastStep) {
+              steps.pauseAt(new ComparisonSteps.Bookmark(false, "m", 0, 0));
+            }
+          }
+        };
+
+    sendUntil(() -> hasReceived(feed, 10));
+
+    assertThat(beginnings).containsExactly("", "");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void a_comparison_goes_on_after_a_failure_unless_rules_were_set(boolean setsRules) {
     var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
     var starts = new CopyOnWriteArrayList<String>();
