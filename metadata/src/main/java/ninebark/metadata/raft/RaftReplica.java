@@ -612,17 +612,28 @@ final class RaftReplica implements AutoCloseable {
     try {
       if (shortensLog) {
         stateMachine.flushAhead();
-        var _ =
-            snapshot()
-                .thenRun(() -> logPurge.purgeUnneeded(stateMachine.snapshotIndex()))
-                .whenComplete((_, _) -> isFlushing.set(false));
+        var _ = snapshot().whenComplete((_, _) -> finishFlush());
       } else {
         stateMachine.flushRows();
-        isFlushing.set(false);
+        finishFlush();
       }
     } catch (IOException failure) {
       // The next write gets the failure from RocksDB too, and ends the process.
       LOG.error("cannot flush the rows of the index", failure);
+      isFlushing.set(false);
+    }
+  }
+
+  /** Purges the log, also without a new snapshot: a follower may have caught up since the last. */
+  private void finishFlush() {
+    try {
+      logPurge.purgeUnneeded(stateMachine.snapshotIndex());
+    } catch (RuntimeException failure) {
+      // A replica that is being closed has no log any more.
+      if (!hasStopped()) {
+        LOG.warn("cannot purge the log of the index", failure);
+      }
+    } finally {
       isFlushing.set(false);
     }
   }
