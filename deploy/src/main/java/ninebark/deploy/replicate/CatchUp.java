@@ -19,10 +19,13 @@ import ninebark.metadata.Change;
  * it is copied {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads: safe.
  */
 final class CatchUp {
-  static final int SPEED_UP = 3;
+  private static final int SPEED_UP = 3;
 
-  /** Newer changes are no backlog, and are copied at once. */
-  static final Duration MIN_AGE = Duration.ofSeconds(10);
+  /** Newer changes begin no backlog, and are copied at once. */
+  private static final Duration MIN_AGE = Duration.ofSeconds(10);
+
+  /** A backlog ends with changes of this age. Copying more at once would delay clients. */
+  private static final Duration END_AGE = Duration.ofSeconds(1);
 
   /** Copies of small objects in a second, for each processor but the first one. */
   static final int COPIES_PER_PROCESSOR = 300;
@@ -97,7 +100,8 @@ final class CatchUp {
     long now = nanoClock.getAsLong();
     takeSample(now);
     var newest = changes.getLast().time();
-    if (newest.plus(MIN_AGE).isAfter(clock.instant())) {
+    var minAge = backlogs.containsKey(recipient) ? END_AGE : MIN_AGE;
+    if (newest.plus(minAge).isAfter(clock.instant())) {
       backlogs.remove(recipient);
       return 0;
     }
