@@ -12,6 +12,8 @@
 
   <properties>
     <ninebark.test.order>alphabetical</ninebark.test.order>
+    <!-- Many of its tests wait for elections. -->
+    <ninebark.forks>4</ninebark.forks>
   </properties>
 
   <dependencies>
