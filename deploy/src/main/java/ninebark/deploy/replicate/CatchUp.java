@@ -33,9 +33,6 @@ final class CatchUp {
   /** Bytes that cost as much as the copy of a small object. */
   private static final int BYTES_PER_COPY = 128 << 10;
 
-  /** Versions in one request of a throttled backlog. More would make clients wait noticeably. */
-  private static final int SMALL_BATCH = 16;
-
   /** Time over which the requests of clients are counted. */
   private static final long SAMPLE_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -171,8 +168,7 @@ final class CatchUp {
 
     @Override
     public int batchCount(Change change) {
-      int most = consumer.batchCount(change);
-      return yields(recipient) ? Math.min(SMALL_BATCH, most) : most;
+      return consumer.batchCount(change);
     }
 
     @Override

@@ -29,11 +29,6 @@ class CatchUpTest {
   private static final Consumer SITE =
       new Consumer() {
         @Override
-        public int batchCount(Change change) {
-          return 64;
-        }
-
-        @Override
         public boolean receive(Change change) {
           return true;
         }
@@ -136,9 +131,9 @@ class CatchUpTest {
   }
 
   @Test
-  void a_throttled_backlog_leaves_half_of_the_processors_free_and_has_small_batches() {
+  void a_throttled_backlog_leaves_half_of_the_processors_free() {
     var old = change(Instant.EPOCH, 1);
-    for (var expected : new int[][] {{2, 1, 16}, {8, 4, 16}, {64, 8, 64}}) {
+    for (var expected : new int[][] {{2, 1}, {8, 4}, {64, 8}}) {
       var catchUp = catchUp(300, expected[0]);
       var consumer = catchUp.throttle(PHOTOS, SITE);
       assertThat(consumer.parallelCount()).isEqualTo(SITE.parallelCount());
@@ -147,7 +142,6 @@ class CatchUpTest {
       catchUp.reserve(PHOTOS, List.of(change(Instant.EPOCH.plusSeconds(1), 1)));
 
       assertThat(consumer.parallelCount()).isEqualTo(expected[1]);
-      assertThat(consumer.batchCount(old)).isEqualTo(expected[2]);
     }
   }
 }
