@@ -45,6 +45,12 @@ public final class IndexMembers implements AutoCloseable {
   /** Time in which a leader is elected and accepts changes, and a busy replica responds. */
   private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(20);
 
+  /**
+   * Time in which an invited server opens its replica. A former member closes again within a second
+   * unless it is added, so a single question might never find it open.
+   */
+  private static final Duration INVITATION_TIMEOUT = Duration.ofSeconds(2);
+
   /** Attempts to add a replica; the leader gives it up when it is silent for two seconds. */
   private static final int MAX_JOIN_ATTEMPTS = 8;
 
@@ -214,8 +220,12 @@ public final class IndexMembers implements AutoCloseable {
         !current.containsAll(wanted) && wanted.stream().filter(current::contains).count() < 2;
     var target =
         growsFirst ? Stream.concat(current.stream(), wanted.stream()).distinct().toList() : wanted;
-    if (!joinersRespond(current, target)) {
-      throw new IOException("the replicas %s do not all respond".formatted(names(target)));
+    var deadline = Deadline.after(INVITATION_TIMEOUT);
+    while (!joinersRespond(current, target)) {
+      if (deadline.left().isZero()) {
+        throw new IOException("the replicas %s do not all respond".formatted(names(target)));
+      }
+      pause("interrupted while waiting for a new replica of a partition");
     }
     var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
     requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));

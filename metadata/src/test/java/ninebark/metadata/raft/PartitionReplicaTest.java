@@ -208,6 +208,22 @@ class PartitionReplicaTest {
   }
 
   @Test
+  void a_server_gets_a_partition_back_that_it_lost_while_it_was_offline() throws Exception {
+    start(5);
+    servers.stop("r3");
+    place(Set.of("r1", "r2", "r4"));
+    awaitReplicas(Set.of("r1", "r2", "r4"));
+    servers.start("r3");
+    TestGroup.awaitPatiently(
+        "the end of the old replica",
+        () -> replicaOn("r3").map(RaftIndex::hasStopped).orElse(true) ? true : null);
+
+    place(Set.of("r1", "r2", "r3"));
+
+    awaitReplicas(Set.of("r1", "r2", "r3"));
+  }
+
+  @Test
   @Tag("soak")
   void replicas_move_at_random_while_servers_restart() throws Exception {
     start(5);
