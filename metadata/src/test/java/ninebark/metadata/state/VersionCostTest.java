@@ -415,11 +415,7 @@ class VersionCostTest {
   /** RocksDB steps over deleted rows one by one, until a compaction has dropped them. */
   @Test
   void trimming_does_not_scan_the_rows_that_it_has_removed() {
-    createBucket(Versioning.OFF);
-    submitAll(
-        IntStream.range(100, 200)
-            .mapToObj(i -> put("k" + i, new Content.Inline(new byte[0])))
-            .toList());
+    putHundredKeys();
     splitAt("k150");
     assertThat(trim().reply()).isEqualTo(new Reply.TrimPartition(false));
 
@@ -430,11 +426,7 @@ class VersionCostTest {
 
   @Test
   void trimming_after_another_split_begins_at_the_new_end_of_the_partition() {
-    createBucket(Versioning.OFF);
-    submitAll(
-        IntStream.range(100, 200)
-            .mapToObj(i -> put("k" + i, new Content.Inline(new byte[0])))
-            .toList());
+    putHundredKeys();
     splitAt("k150");
     trim();
 
@@ -454,6 +446,15 @@ class VersionCostTest {
     trim();
 
     assertThat(trim().objectWalks()).isEmpty();
+  }
+
+  /** Creates an unversioned bucket with the keys k100 to k199. */
+  private void putHundredKeys() {
+    createBucket(Versioning.OFF);
+    submitAll(
+        IntStream.range(100, 200)
+            .mapToObj(i -> put("k" + i, new Content.Inline(new byte[0])))
+            .toList());
   }
 
   private void splitAt(String name) {
