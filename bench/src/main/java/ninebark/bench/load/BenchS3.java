@@ -144,7 +144,11 @@ public class BenchS3 implements Callable<Integer> {
       description = "The bucket, created if it does not exist (default: ${DEFAULT-VALUE}).")
   private String bucketName = "ninebark-bench";
 
-  @Option(names = "--prefix", description = "Prefix of all keys (default: a new one for each run).")
+  @Option(
+      names = "--prefix",
+      description =
+          "Prefix of all keys (default: a new one for each run). Without --prepared, it must have no"
+              + " objects.")
   private Optional<String> prefix;
 
   @Option(
@@ -158,7 +162,7 @@ public class BenchS3 implements Callable<Integer> {
       names = "--prepared",
       description =
           "Use the objects of an earlier run with --keep and the same --prefix, --seed, --size and"
-              + " --keys.")
+              + " --keys. They are deleted at the end, unless --keep is given again.")
   private boolean prepared;
 
   @Option(names = "--keep", description = "Keep the objects that the run created.")
@@ -338,6 +342,9 @@ public class BenchS3 implements Callable<Integer> {
     try (var client = new BlockingClient(transport, writer, timeout)) {
       var bucket = new LoadBucket(client, endpoint, objects, steps);
       bucket.prepare();
+      if (!(prepared && workload.prepared())) {
+        bucket.requireUnusedPrefix(workload == Workload.VERSIONED);
+      }
       if (workload == Workload.VERSIONED) {
         bucket.enableVersioning();
       }
@@ -360,7 +367,7 @@ public class BenchS3 implements Callable<Integer> {
       } finally {
         progress.close();
         if (!keep) {
-          cleanUp(bucket);
+          cleanUp(bucket, plan);
         }
       }
       return finish(startedAt, ceilings, runs);
@@ -436,9 +443,9 @@ public class BenchS3 implements Callable<Integer> {
         List.of());
   }
 
-  private void cleanUp(LoadBucket bucket) throws InterruptedException {
+  private void cleanUp(LoadBucket bucket, Plan plan) throws InterruptedException {
     try {
-      bucket.cleanUp(workload == Workload.VERSIONED);
+      bucket.cleanUp(workload == Workload.VERSIONED, plan.nextNew().get());
     } catch (SetUpException left) {
       System.err.println("ninebark bench: clean-up incomplete: " + left.getMessage());
     }

@@ -68,30 +68,44 @@ final class LoadBucket {
     }
   }
 
-  /** Deletes all remaining objects under the run's prefix, and the bucket if the run created it. */
-  void cleanUp(boolean versions) throws SetUpException, InterruptedException {
-    abortUploads();
+  /**
+   * Requires that the prefix has no objects. Runs with the same seed have the same keys, so this
+   * run would overwrite and delete the objects of an earlier one.
+   */
+  void requireUnusedPrefix(boolean versions) throws SetUpException, InterruptedException {
+    var found = list(versions, "");
+    if (!found.isEmpty()) {
+      throw new SetUpException(
+          "prefix '%s': found the object '%s', expected none; choose another --prefix"
+              .formatted(objects.prefix(), found.getFirst().key()));
+    }
+  }
+
+  /**
+   * Deletes the remaining objects and uploads of the run, and the bucket if the run created it.
+   *
+   * @param objectCount all objects of the run have numbers below this one
+   */
+  void cleanUp(boolean versions, long objectCount) throws SetUpException, InterruptedException {
+    abortUploads(objectCount);
+    var after = "";
     while (true) {
-      var query =
-          versions
-              ? "prefix=" + LoadObjects.encode(objects.prefix(), false) + "&versions="
-              : "list-type=2&prefix=" + LoadObjects.encode(objects.prefix(), false);
-      var page =
-          answer(
-              "list the remaining objects",
-              client.send(Request.of("GET", objects.bucketPath()).query(query)));
-      if (page.status() != 200) {
-        throw refused("list the remaining objects", page);
+      var own = new ArrayList<ObjectIdentifier>();
+      var lastForeign = after;
+      for (var listed : list(versions, after)) {
+        if (objects.isAmongFirst(objectCount, listed.key())) {
+          own.add(listed);
+        } else {
+          lastForeign = listed.key();
+        }
       }
-      var remaining = new ArrayList<ObjectIdentifier>();
-      var matcher = (versions ? VERSION : KEY).matcher(page.text());
-      while (matcher.find()) {
-        remaining.add(new ObjectIdentifier(matcher.group(1), versions ? matcher.group(2) : ""));
-      }
-      if (remaining.isEmpty()) {
+      if (!own.isEmpty()) {
+        delete(own);
+      } else if (lastForeign.equals(after)) {
         break;
       }
-      delete(remaining);
+      // The next page must not begin behind a key of the run, which may have further versions.
+      after = lastForeign;
     }
     if (created) {
       var deletion =
@@ -100,6 +114,33 @@ final class LoadBucket {
         throw refused("delete the bucket", deletion);
       }
     }
+  }
+
+  /**
+   * Returns one page of the objects or versions below the prefix, after a key or from the start.
+   */
+  private List<ObjectIdentifier> list(boolean versions, String after)
+      throws SetUpException, InterruptedException {
+    var prefix = "prefix=" + LoadObjects.encode(objects.prefix(), false);
+    var marker = LoadObjects.encode(after, false);
+    // Sorted by name, as the signature requires.
+    var query =
+        versions
+            ? (after.isEmpty() ? "" : "key-marker=" + marker + "&") + prefix + "&versions="
+            : "list-type=2&" + prefix + (after.isEmpty() ? "" : "&start-after=" + marker);
+    var what = "list the objects below the prefix";
+    var page = answer(what, client.send(Request.of("GET", objects.bucketPath()).query(query)));
+    if (page.status() != 200) {
+      throw refused(what, page);
+    }
+    return (versions ? VERSION : KEY)
+        .matcher(page.text())
+        .results()
+        .map(
+            found ->
+                new ObjectIdentifier(
+                    S3Xml.unescape(found.group(1)), versions ? found.group(2) : ""))
+        .toList();
   }
 
   private void delete(List<ObjectIdentifier> remaining)
@@ -111,7 +152,7 @@ final class LoadBucket {
     }
   }
 
-  private void abortUploads() throws InterruptedException {
+  private void abortUploads(long objectCount) throws InterruptedException {
     var outcome =
         client.send(
             Request.of("GET", objects.bucketPath())
@@ -119,13 +160,12 @@ final class LoadBucket {
     if (outcome instanceof Outcome.Answer answer && answer.status() == 200) {
       var uploads = UPLOAD.matcher(answer.text());
       while (uploads.find()) {
-        var object =
-            new LoadObject(
-                uploads.group(1),
-                objects.bucketPath() + "/" + LoadObjects.encode(uploads.group(1), true),
-                0,
-                0);
-        var _ = client.send(steps.abortUpload(object, uploads.group(2)).request());
+        var key = S3Xml.unescape(uploads.group(1));
+        if (objects.isAmongFirst(objectCount, key)) {
+          var path = objects.bucketPath() + "/" + LoadObjects.encode(key, true);
+          var object = new LoadObject(key, path, 0, 0);
+          var _ = client.send(steps.abortUpload(object, uploads.group(2)).request());
+        }
       }
     }
   }

@@ -31,7 +31,7 @@ final class S3Xml {
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }
 
-  private static String unescape(String text) {
+  static String unescape(String text) {
     return text.indexOf('&') < 0
         ? text
         : text.replace("&lt;", "<")

@@ -14,9 +14,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import ninebark.bench.client.FakeS3;
 import ninebark.bench.client.FakeS3.Reply;
 import ninebark.bench.report.Report;
+import ninebark.bench.units.ObjectSizes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -293,6 +295,59 @@ class BenchS3Test {
     assertThat(bench("get", "--keys", "20", "--count", "50", "--prefix", "p/", "--prepared"))
         .isZero();
     assertThat(server.objects()).isEmpty();
+  }
+
+  @Test
+  void a_prefix_that_has_objects_is_refused() {
+    assertThat(bench("put", "--count", "5", "--prefix", "p/", "--keep")).isZero();
+    var kept = Map.copyOf(server.objects());
+
+    assertThat(bench("put", "--count", "5", "--prefix", "p/")).isEqualTo(3);
+    assertThat(bench("get", "--count", "5", "--keys", "5", "--prefix", "p/")).isEqualTo(3);
+    assertThat(bench("put", "--count", "5", "--prefix", "p/", "--prepared")).isEqualTo(3);
+
+    assertThat(said.toString(StandardCharsets.UTF_8))
+        .contains("prefix 'p/': found the object 'p/", "expected none");
+    // Arrays are equal only if they are the same, so nothing was overwritten.
+    assertThat(Map.copyOf(server.objects()).equals(kept)).isTrue();
+  }
+
+  @Test
+  void the_clean_up_leaves_objects_that_others_wrote_below_the_prefix() {
+    // More than a page of them precede the keys of the run, and one looks like such a key.
+    var foreign = new ArrayList<>(List.of("p/0123456789abcdef", "p/report.pdf"));
+    IntStream.range(0, 1_100).forEach(i -> foreign.add("p/-" + i));
+    server.trouble(
+        request -> {
+          if (request.method().equals("PUT") && request.body().length > 0) {
+            foreign.forEach(key -> server.objects().put(key, new byte[1]));
+          }
+          return Optional.empty();
+        });
+
+    assertThat(bench("put", "--count", "20", "--prefix", "p/")).isZero();
+
+    assertThat(server.objects()).containsOnlyKeys(foreign);
+  }
+
+  @Test
+  void the_clean_up_leaves_uploads_that_others_began_below_the_prefix() {
+    var own = new LoadObjects("b", "p/", 1, new ObjectSizes.Fixed(1)).get(0).key();
+    var upload = "<Upload><Key>%s</Key><UploadId>%s</UploadId></Upload>";
+    var uploads = upload.formatted("p/film", "foreign") + upload.formatted(own, "own");
+    server
+        .remembering()
+        .trouble(
+            request ->
+                Optional.of(Reply.xml(200, uploads))
+                    .filter(_ -> request.query().endsWith("&uploads=")));
+
+    assertThat(bench("put", "--count", "1", "--prefix", "p/")).isZero();
+
+    assertThat(server.seen)
+        .extracting(FakeS3.Seen::query)
+        .contains("uploadId=own")
+        .doesNotContain("uploadId=foreign");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
@@ -92,6 +93,10 @@ final class ClusterBench implements Callable<Integer> {
 
   @Option(names = "--rounds", description = "Measurements of each load on each store.")
   private int rounds = 3;
+
+  /** New for each run, because an interrupted run leaves its objects in the stores. */
+  private final String prefix =
+      "cluster-bench-" + UUID.randomUUID().toString().substring(0, 8) + "/";
 
   /** One of the compared stores. */
   private record Store(String name, LocalCluster processes, boolean wasRunning) {
@@ -180,7 +185,7 @@ final class ClusterBench implements Callable<Integer> {
     arguments.addAll(List.of("--warmup", round == 0 ? "0s" : "1s"));
     arguments.addAll(List.of("--duration", round == 0 ? warmUp : duration));
     if (!load.startsWith("put")) {
-      arguments.addAll(List.of("--prefix", "cluster-bench/" + load + "/"));
+      arguments.addAll(List.of("--prefix", prefix + load + "/"));
       if (round > 0) {
         arguments.add("--prepared");
       }
