@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.UUID;
 import ninebark.deploy.TestStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,16 @@ class DiskFoldersTest {
     Files.setOwner(data.resolve("FORMAT"), users.lookupPrincipalByName("daemon"));
     assertThatThrownBy(() -> DataFolder.open(data).close())
         .hasMessageContaining("sudo -u daemon ninebark");
+  }
+
+  @Test
+  void a_data_folder_with_the_older_rows_of_change_feeds_is_refused() throws Exception {
+    var text = "ninebark data folder, format 2\ncluster " + UUID.randomUUID() + "\n";
+    Files.writeString(folder.resolve("FORMAT"), text);
+
+    assertThatThrownBy(() -> DataFolder.open(folder).close())
+        .hasMessageContaining("found 'ninebark data folder, format 2', expected")
+        .hasMessageContaining("start the folder with the version of Ninebark that wrote it");
   }
 
   @Test
