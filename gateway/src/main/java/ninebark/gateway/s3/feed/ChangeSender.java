@@ -191,6 +191,12 @@ public final class ChangeSender implements AutoCloseable {
       return read != ChangeFeed.NOTHING && next <= compared + 1;
     }
 
+    /** Ends a delivery. The changes that were read but not received must be read again. */
+    void rewind(long received) {
+      position = received;
+      read = received;
+    }
+
     /** Begins another delivery, after the position in the list of feeds or a newer one. */
     void restart(long listed) {
       position = listed == ChangeFeed.NOTHING ? listed : Math.max(position, listed);
@@ -391,7 +397,7 @@ public final class ChangeSender implements AutoCloseable {
       window.close();
       delivery.oldest = window.oldest().or(() -> delivery.oldest);
       delivery.progress.forEach(
-          (partition, progress) -> progress.position = window.position(partition, progress.read));
+          (partition, progress) -> progress.rewind(window.position(partition, progress.read)));
     }
   }
 

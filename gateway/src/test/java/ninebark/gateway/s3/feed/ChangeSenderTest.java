@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
@@ -59,6 +60,9 @@ class ChangeSenderTest {
   private volatile ComparisonSteps steps = new ComparisonSteps(Duration.ZERO);
 
   private volatile Action whileMissing = () -> {};
+  private volatile Action whileReceiving = () -> {};
+
+  private final AtomicBoolean isNextSearchFailing = new AtomicBoolean();
   private final ChangeSender sender =
       new ChangeSender(
           "test", new Recorders(), index, InstantSource.system(), new SimpleMeterRegistry());
@@ -160,9 +164,12 @@ class ChangeSenderTest {
 
     @Override
     @SuppressWarnings("unchecked")
-    public <R> R query(Query<R> query) {
+    public <R> R query(Query<R> query) throws IOException {
       if (query instanceof Query.ListChanges list) {
         return (R) find(list.bucket(), list.partition()).read(list.after(), list.limit());
+      }
+      if (isNextSearchFailing.getAndSet(false)) {
+        throw new IOException("no leader");
       }
       var id = ((Query.FindFeeds) query).bucket();
       return (R) list().stream().filter(feed -> feed.bucket().id().equals(id)).toList();
@@ -182,7 +189,8 @@ class ChangeSenderTest {
     }
 
     @Override
-    public boolean receive(Change change) throws InterruptedException {
+    public boolean receive(Change change) throws IOException, InterruptedException {
+      whileReceiving.run();
       var bucket = change.key().value().replaceFirst("/.*", "");
       if (bucket.startsWith("slow")) {
         slowBuckets.add(bucket);
@@ -337,6 +345,23 @@ class ChangeSenderTest {
     sendUntil(() -> hasReceived(feed, 10));
 
     assertThat(starts).containsExactly("", "half", setsRules ? "" : "half");
+  }
+
+  @Test
+  void changes_that_failed_are_sent_although_the_next_attempt_cannot_read_the_feeds() {
+    var bucket = bucket("photos");
+    var failed = add(new Feed(bucket, 0, COPY, 0, 1));
+    add(new Feed(bucket, 1, COPY, ChangeFeed.NOTHING, 0));
+    whileReceiving =
+        () -> {
+          whileReceiving = () -> {};
+          isNextSearchFailing.set(true);
+          throw new IOException("no response");
+        };
+
+    sendUntil(() -> !misses.isEmpty());
+
+    assertThat(received).contains(failed.key(1));
   }
 
   private static void waitForEver() throws InterruptedException {
