@@ -268,6 +268,12 @@ public final class Replication implements Consumers {
   }
 
   @Override
+  public Optional<String> storeOfCopy(String name) {
+    // The ARN of a target ends with its bucket.
+    return Optional.of(name.substring(0, name.lastIndexOf(':')));
+  }
+
+  @Override
   public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
     var bucket = feed.bucket();
     var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));

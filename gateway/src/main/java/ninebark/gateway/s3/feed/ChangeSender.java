@@ -350,11 +350,11 @@ public final class ChangeSender implements AutoCloseable {
 
   /** Returns the slots of which the next turn of a delivery needs one. */
   private Semaphore slotsFor(String name, Delivery delivery) {
-    // The name of a copy ends with its bucket.
     var key =
-        ChangeFeed.isReplication(name)
-            ? new Slots(name.substring(0, name.lastIndexOf(':')), delivery.nextTurn(name))
-            : new Slots(name, Turn.BACKLOG);
+        consumers
+            .storeOfCopy(name)
+            .map(store -> new Slots(store, delivery.nextTurn(name)))
+            .orElseGet(() -> new Slots(name, Turn.BACKLOG));
     return slots.computeIfAbsent(key, _ -> new Semaphore(key.turn().slotCount, true));
   }
 
@@ -555,7 +555,7 @@ public final class ChangeSender implements AutoCloseable {
     if (!gaps.isEmpty()) {
       window.finish();
       var bucket = feeds.getFirst().bucket();
-      if (ChangeFeed.isReplication(name)) {
+      if (consumers.storeOfCopy(name).isPresent()) {
         delivery.steps.reset();
         delivery.comparison = Optional.of(new Comparison(bucket, gaps, findFeeds(bucket, name)));
       } else {

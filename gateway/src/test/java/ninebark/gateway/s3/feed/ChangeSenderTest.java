@@ -183,6 +183,11 @@ class ChangeSenderTest {
     }
 
     @Override
+    public Optional<String> storeOfCopy(String name) {
+      return Optional.of("second").filter(_ -> name.startsWith(COPY));
+    }
+
+    @Override
     public Consumer find(ChangeFeed feed, String name, ComparisonSteps given) {
       steps = given;
       return this;
