@@ -42,9 +42,9 @@ enum PlantedFault {
 
   /** Changes that could not be sent while the other site was away are never sent. */
   FORGOTTEN_CHANGES(
-      "gateway/src/main/java/ninebark/gateway/s3/feed/ChangeSender.java",
-      "progress.rewind(window.position(partition, progress.read))",
-      "progress.rewind(progress.read)"),
+      "gateway/src/main/java/ninebark/gateway/s3/feed/Delivery.java",
+      "progress.rewind(window.position(partition, progress.read()))",
+      "progress.rewind(progress.read())"),
 
   /** The parts of uploads do not count for the quota of their bucket. */
   WEAK_QUOTA(
