@@ -29,6 +29,7 @@ public final class ChangeFeeds implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final int FEEDS_PER_PAGE = 500;
   private static final int SAMPLE_COUNT = 50;
+  private static final long SAMPLE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long REMOVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Index index;
@@ -38,8 +39,11 @@ public final class ChangeFeeds implements AutoCloseable {
 
   private volatile long keptBytes;
 
-  /** Read and written by the loop. */
+  /** Read and written by the loop, like the next two fields. */
   private long removedOldNanos = System.nanoTime();
+
+  private long nextSampleNanos = System.nanoTime();
+  private double averageChangeBytes;
 
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
@@ -104,21 +108,28 @@ public final class ChangeFeeds implements AutoCloseable {
   }
 
   /**
-   * Estimates the bytes of all kept changes by the oldest changes of the longest feed. The index
-   * limits feeds by their number of changes, and does not count their bytes.
+   * Estimates the bytes of all kept changes by a sample. The index limits feeds by their number of
+   * changes, and does not count their bytes.
    */
   private long estimateBytes(List<ChangeFeed> feeds) throws IOException {
     long keptCount = feeds.stream().mapToLong(ChangeFeed::keptCount).sum();
-    if (keptCount == 0) {
-      return 0;
+    if (keptCount > 0 && System.nanoTime() - nextSampleNanos >= 0) {
+      sample(Collections.max(feeds, Comparator.comparingLong(ChangeFeed::keptCount)));
     }
-    var longest = Collections.max(feeds, Comparator.comparingLong(ChangeFeed::keptCount));
+    return Math.round(keptCount * averageChangeBytes);
+  }
+
+  /** Measures the oldest changes of a feed, unless all were removed since it was listed. */
+  private void sample(ChangeFeed longest) throws IOException {
     var sample =
         index.query(
             new Query.ListChanges(
                 longest.partition(), longest.bucket().id(), longest.removed(), SAMPLE_COUNT));
-    return Math.round(
-        keptCount * sample.stream().mapToInt(ChangeFeed::storedBytes).average().orElse(0));
+    if (!sample.isEmpty()) {
+      averageChangeBytes =
+          sample.stream().mapToInt(ChangeFeed::storedBytes).average().orElseThrow();
+      nextSampleNanos = System.nanoTime() + SAMPLE_NANOS;
+    }
   }
 
   /** Returns the feeds of all buckets in all partitions. */

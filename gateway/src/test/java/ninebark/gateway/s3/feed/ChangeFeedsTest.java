@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
@@ -15,9 +16,11 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.MemoryIndex;
 import org.junit.jupiter.api.Test;
@@ -43,6 +46,46 @@ class ChangeFeedsTest {
       assertThat(bytes.getAsDouble()).isBetween(300.0 * KEY_BYTES, 300.0 * (KEY_BYTES + 100));
       isLeader.set(false);
       await(() -> bytes.getAsDouble() == 0);
+    }
+  }
+
+  @Test
+  void the_size_of_changes_is_not_sampled_again_in_each_pass() {
+    keepChanges("photos", 100);
+    var counting = new CountingIndex();
+    var meters = new SimpleMeterRegistry();
+    try (var feeds = new ChangeFeeds(counting, InstantSource.system(), meters)) {
+      DoubleSupplier bytes = meters.get("ninebark.feeds.bytes").gauge()::value;
+      feeds.start(() -> true);
+      await(() -> bytes.getAsDouble() > 0);
+
+      keepChanges("films", 100);
+      await(() -> bytes.getAsDouble() > 200.0 * KEY_BYTES);
+
+      assertThat(counting.sampleCount).hasValue(1);
+    }
+  }
+
+  /** The index of the test, which counts the reads of changes. */
+  private final class CountingIndex implements Index {
+    final AtomicInteger sampleCount = new AtomicInteger();
+
+    @Override
+    public <R extends Reply> R submit(Command<R> command) {
+      return index.submit(command);
+    }
+
+    @Override
+    public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public <R> R query(Query<R> query) {
+      if (query instanceof Query.ListChanges) {
+        sampleCount.incrementAndGet();
+      }
+      return index.query(query);
     }
   }
 
