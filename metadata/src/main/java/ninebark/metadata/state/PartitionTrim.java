@@ -108,6 +108,9 @@ final class PartitionTrim {
   }
 
   private void remove(Family family, byte[] from, byte[] until, Consumer<Row> release) {
+    if (left == 0) {
+      return;
+    }
     // Without a position, RocksDB would step over all rows removed so far, while other entries
     // wait.
     var at = RowKeys.trimPosition(family, from);
@@ -115,7 +118,7 @@ final class PartitionTrim {
         rows.get(Family.SYSTEM, at)
             .map(row -> RecordRow.TRIM_POSITION.decode(at, row))
             .orElse(from);
-    if (left == 0 || Arrays.equals(start, until)) {
+    if (Arrays.equals(start, until)) {
       return;
     }
     var found = rows.first(left, family, start, until);
