@@ -848,18 +848,8 @@ public final class IndexMirrors implements AutoCloseable {
       return false;
     }
     long free = Folders.fileSystem(home).getUsableSpace();
-    return free > SPARE_BYTES + (exists ? 0 : Mirror.MAX_LOG_BYTES + rowBytes());
-  }
-
-  private long rowBytes() throws IOException {
-    long sum = 0;
-    try (var files = Files.newDirectoryStream(home.resolve("rows"))) {
-      for (var file : files) {
-        // RocksDB deletes files at any time.
-        sum += file.toFile().length();
-      }
-    }
-    return sum;
+    long needed = exists ? 0 : Mirror.MAX_LOG_BYTES + Folders.fileBytes(home.resolve("rows"));
+    return free > SPARE_BYTES + needed;
   }
 
   private synchronized void join(DiskLocation disk) throws IOException {

@@ -1,10 +1,8 @@
 package ninebark.metadata.raft;
 
-import java.io.File;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.storagenode.file.Folders;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -65,15 +63,9 @@ final class LogPurge {
   private boolean isTooLong() {
     var log = division.getRaftLog();
     long entryCount = log.getNextIndex() - log.getStartIndex();
-    long logBytes = bytesIn(folder.segments());
+    long logBytes = Folders.fileBytes(folder.segments());
     return entryCount / MAX_SNAPSHOT_COUNT >= config.snapshotEntries()
         || (logBytes / MAX_SNAPSHOT_COUNT >= config.snapshotBytes()
-            && logBytes >= bytesIn(folder.rows()));
-  }
-
-  /** Returns the size of a folder's files; one that is deleted meanwhile counts as empty. */
-  private static long bytesIn(Path folder) {
-    var files = folder.toFile().listFiles();
-    return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
+            && logBytes >= Folders.fileBytes(folder.rows()));
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.storagenode.file;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Set;
 
@@ -29,6 +31,15 @@ public final class Folders {
       throw new IOException(
           folder + ": cannot find its file system: " + unknown.getMessage(), unknown);
     }
+  }
+
+  /**
+   * Returns the size of a folder's files, without those in its subfolders. A file that is deleted
+   * meanwhile counts as empty, and so does a folder that cannot be listed.
+   */
+  public static long fileBytes(Path folder) {
+    var files = folder.toFile().listFiles();
+    return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
   }
 
   /** Deletes a folder with everything in it, if it exists. */
