@@ -40,7 +40,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
-import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import org.slf4j.Logger;
@@ -164,7 +163,7 @@ public final class BucketBackup implements Consumer {
                   () -> {
                     copied.addAndGet(copyAll(versions));
                     refused.addAndGet(
-                        failed.countMarked(versions.stream().map(BucketBackup::name).toList()));
+                        failed.countMarked(versions.stream().map(ListedVersion::name).toList()));
                   });
       if (pausedAfter.isPresent()) {
         steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refused.get()));
@@ -211,10 +210,6 @@ public final class BucketBackup implements Consumer {
     if (!copy.startsWith(form.folder() + BackupFolder.OWN) && newest(key).isEmpty()) {
       var _ = update(key);
     }
-  }
-
-  private static VersionName name(ListedVersion listed) {
-    return new VersionName(new ObjectKey(listed.key()), VersionId.parse(listed.id()).orElseThrow());
   }
 
   /**

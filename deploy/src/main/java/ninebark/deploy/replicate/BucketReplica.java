@@ -229,10 +229,6 @@ final class BucketReplica implements Consumer {
             .toList());
   }
 
-  private static VersionName version(ListedVersion listed) {
-    return new VersionName(new ObjectKey(listed.key()), VersionId.parse(listed.id()).orElseThrow());
-  }
-
   /**
    * Copies versions. Small ones share one request, because requests take more time than bytes.
    *
@@ -402,14 +398,14 @@ final class BucketReplica implements Consumer {
         missing.addAll(result.missing());
         for (var version : missing) {
           if (result.replacing().contains(version) && !mayReplace(version)) {
-            refusals.recount(List.of(version(version)));
+            refusals.recount(List.of(version.name()));
             continue;
           }
           if (version.bytes() > Limits.INLINE_BYTES) {
             keys.start(
-                () -> copied.addAndGet(copyAndRecount(List.of(version(version)), newRefusals)));
+                () -> copied.addAndGet(copyAndRecount(List.of(version.name()), newRefusals)));
           } else {
-            together.add(version(version));
+            together.add(version.name());
           }
           if (together.size() == ReplicaArchive.MAX_VERSIONS) {
             var full = List.copyOf(together);
@@ -467,12 +463,12 @@ final class BucketReplica implements Consumer {
       if (!isOtherObject(version)) {
         return true;
       }
-      refusals.add(version(version), OTHER_OBJECT);
+      refusals.add(version.name(), OTHER_OBJECT);
     } catch (S3Client.RefusedException refused) {
       if (!concernsObject(refused)) {
         throw refused;
       }
-      refusals.add(version(version), refused.reason());
+      refusals.add(version.name(), refused.reason());
     }
     return false;
   }
@@ -549,7 +545,7 @@ final class BucketReplica implements Consumer {
   private void updateAll(List<ListedVersion> versions, boolean hasAcls)
       throws IOException, InterruptedException {
     for (var version : versions) {
-      var found = find(version(version)).hit();
+      var found = find(version.name()).hit();
       if (found.isPresent() && rules.ruleFor(arn, version.key(), found.get().tags()).isPresent()) {
         try {
           updateAll(found.get(), hasAcls);
@@ -557,11 +553,11 @@ final class BucketReplica implements Consumer {
           if (!concernsObject(refused)) {
             throw refused;
           }
-          refusals.add(version(version), refused.reason());
+          refusals.add(version.name(), refused.reason());
         }
       }
     }
-    refusals.recount(versions.stream().map(BucketReplica::version).toList());
+    refusals.recount(versions.stream().map(ListedVersion::name).toList());
   }
 
   /** It is not known which site has the newer lock, so none is weakened. */
@@ -664,7 +660,7 @@ final class BucketReplica implements Consumer {
       boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
       if (!isReplaced) {
         // Archived, or encrypted with a key that only the client has. It must not stop the others.
-        refusals.add(version(version), refused.reason());
+        refusals.add(version.name(), refused.reason());
       }
       return false;
     }

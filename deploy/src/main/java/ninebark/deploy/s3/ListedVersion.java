@@ -2,6 +2,9 @@ package ninebark.deploy.s3;
 
 import java.time.Instant;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Query.VersionName;
+import ninebark.metadata.VersionId;
 
 /**
  * A version of an object or a delete marker, as a listing describes it.
@@ -30,6 +33,11 @@ public record ListedVersion(
         object.length(),
         object.lastModified(),
         object.storageClass());
+  }
+
+  /** Returns the name of the version in the index. Only a version of this store has one. */
+  public VersionName name() {
+    return new VersionName(new ObjectKey(key), VersionId.parse(id).orElseThrow());
   }
 
   /** Returns true if it was uploaded in parts, so that its ETag is no MD5 of its bytes. */
