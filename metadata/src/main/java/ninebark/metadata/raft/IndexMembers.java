@@ -46,8 +46,8 @@ public final class IndexMembers implements AutoCloseable {
   private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * Time in which an invited server opens its replica. A former member closes again within a second
-   * unless it is added, so a single question might never find it open.
+   * Time for which the leader asks an invited server again and again. The replica of a former
+   * member closes within a second unless it is added, so rare requests could always find it closed.
    */
   private static final Duration INVITATION_TIMEOUT = Duration.ofSeconds(2);
 
@@ -220,16 +220,24 @@ public final class IndexMembers implements AutoCloseable {
         !current.containsAll(wanted) && wanted.stream().filter(current::contains).count() < 2;
     var target =
         growsFirst ? Stream.concat(current.stream(), wanted.stream()).distinct().toList() : wanted;
-    var deadline = Deadline.after(INVITATION_TIMEOUT);
-    while (!joinersRespond(current, target)) {
-      if (deadline.left().isZero()) {
-        throw new IOException("the replicas %s do not all respond".formatted(names(target)));
-      }
-      pause("interrupted while waiting for a new replica of a partition");
-    }
+    awaitJoiners(current, target);
     var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
     requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));
     setMembers(current, target);
+  }
+
+  private void awaitJoiners(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
+    var deadline = Deadline.after(INVITATION_TIMEOUT);
+    var silent = findSilentJoiner(current, target);
+    while (silent.isPresent()) {
+      if (deadline.left().isZero()) {
+        throw new IOException(
+            "replica %s: no response at %s, so the members cannot become %s"
+                .formatted(silent.get().getId(), silent.get().getAddress(), names(target)));
+      }
+      pause("interrupted while waiting for a new replica of a partition");
+      silent = findSilentJoiner(current, target);
+    }
   }
 
   private void change(Optional<IndexPeer> joiner, Optional<String> leaver) throws IOException {
@@ -287,7 +295,7 @@ public final class IndexMembers implements AutoCloseable {
       }
       boolean isRepeated =
           hasCause(failure, ReconfigurationTimeoutException.class)
-              ? ++joinAttempts < MAX_JOIN_ATTEMPTS && joinersRespond(current, target)
+              ? ++joinAttempts < MAX_JOIN_ATTEMPTS && findSilentJoiner(current, target).isEmpty()
               : System.nanoTime() - begun <= retryTime(failure).toNanos();
       if (!isRepeated) {
         // If a response is lost, the repeated request finds the members changed.
@@ -304,12 +312,13 @@ public final class IndexMembers implements AutoCloseable {
     }
   }
 
-  /** Returns true if all replicas respond that join with this change. */
-  private boolean joinersRespond(List<RaftPeer> current, List<RaftPeer> target) {
+  /** Returns the first replica that joins with this change and does not respond. */
+  private Optional<RaftPeer> findSilentJoiner(List<RaftPeer> current, List<RaftPeer> target) {
     var deadline = Deadline.after(BUSY_TIMEOUT);
     return target.stream()
         .filter(peer -> !current.contains(peer))
-        .allMatch(joiner -> responds(joiner, deadline));
+        .filter(joiner -> !responds(joiner, deadline))
+        .findFirst();
   }
 
   /** Returns the time for which a change is repeated after this failure. */

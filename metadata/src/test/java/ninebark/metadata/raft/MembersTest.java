@@ -237,7 +237,7 @@ class MembersTest {
             "a replica that was given up",
             () ->
                 Arrays.stream(caller.get().getStackTrace())
-                    .filter(call -> call.getMethodName().equals("joinersRespond"))
+                    .filter(call -> call.getMethodName().equals("findSilentJoiner"))
                     .findFirst()
                     .orElse(null));
         joiner.signal("CONT");
