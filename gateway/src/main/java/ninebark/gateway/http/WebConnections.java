@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,6 +37,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import ninebark.gateway.http.message.Headers;
@@ -60,6 +62,14 @@ public final class WebConnections implements AutoCloseable {
 
   /** Unused connections, the last used first. */
   private final Deque<Connection> unused = new ConcurrentLinkedDeque<>();
+
+  /**
+   * A POST request.
+   *
+   * @param headers all but the length
+   */
+  @SuppressWarnings("ArrayRecordComponent") // It is never changed or compared.
+  public record Request(Headers headers, byte[] body) {}
 
   /**
    * @param body the beginning
@@ -88,28 +98,36 @@ public final class WebConnections implements AutoCloseable {
     port = url.getPort() >= 0 ? url.getPort() : tls.isPresent() ? 443 : 80;
   }
 
+  /** Sends a request, and returns its response. */
+  public Response post(Request request) throws IOException, InterruptedException {
+    return postEach(request, _ -> Optional.empty());
+  }
+
   /**
-   * Sends a POST request.
+   * Sends requests one after another, and returns the response to the last. The event loop sends
+   * each further one, because waking the caller would cost as much as the request.
    *
-   * @param headers all but the length
+   * @param next returns the request that follows a response, if any. It must not block
+   * @throws IOException if the last request got no response
    */
-  public Response post(Headers headers, byte[] body) throws IOException, InterruptedException {
-    var request = request(headers, body);
-    while (true) {
+  public Response postEach(Request first, Function<Response, Optional<Request>> next)
+      throws IOException, InterruptedException {
+    var series = new Series(encode(first), response -> next.apply(response).map(this::encode));
+    while (series.unanswered.isPresent()) {
       var kept = takeUnused();
       var connection = kept.isPresent() ? kept.get() : connect();
       try {
-        var response = connection.send(request);
+        connection.send(series);
         if (connection.isKept()) {
           unused.push(connection);
         }
-        return response;
       } catch (ConnectionClosedException closed) {
-        if (kept.isEmpty()) {
+        if (!connection.hasResponded) {
           throw closed;
         }
       }
     }
+    return series.last;
   }
 
   private Optional<Connection> takeUnused() {
@@ -122,7 +140,9 @@ public final class WebConnections implements AutoCloseable {
     return Optional.empty();
   }
 
-  private byte[] request(Headers headers, byte[] body) {
+  private byte[] encode(Request request) {
+    var headers = request.headers();
+    var body = request.body();
     var head = new StringBuilder(HEAD_BYTES).append("POST ");
     head.append(url.getRawPath().isEmpty() ? "/" : url.getRawPath());
     if (url.getRawQuery() != null) {
@@ -132,10 +152,8 @@ public final class WebConnections implements AutoCloseable {
     for (int at = 0; at < headers.count(); at++) {
       head.append(headers.name(at)).append(": ").append(headers.value(at)).append("\r\n");
     }
-    var request = new ByteArrayOutputStream(head.length() + 2 + body.length);
-    request.writeBytes(head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1));
-    request.writeBytes(body);
-    return request.toByteArray();
+    var start = head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
+    return ByteBuffer.allocate(start.length + body.length).put(start).put(body).array();
   }
 
   private Connection connect() throws IOException, InterruptedException {
@@ -196,15 +214,35 @@ public final class WebConnections implements AutoCloseable {
     var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
+  /** Requests that follow each other. Threads: the event loop while the caller waits. */
+  private static final class Series {
+    private final Function<Response, Optional<byte[]>> next;
+    private Optional<byte[]> unanswered;
+    private Response last;
+
+    Series(byte[] first, Function<Response, Optional<byte[]>> next) {
+      this.next = next;
+      unanswered = Optional.of(first);
+    }
+
+    void answer(Response response) {
+      last = response;
+      unanswered = next.apply(response);
+    }
+  }
+
   /** A connection with one request at a time. */
   private static final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     private final Duration timeout;
     private volatile Channel channel;
-
-    /** The response to the last request. It fails with an {@link IOException}. */
-    private volatile CompletableFuture<Response> response = new CompletableFuture<>();
-
     private volatile long sentNanos = System.nanoTime();
+    private volatile boolean hasResponded;
+
+    /** The last series. Used by the event loop. */
+    private Series series;
+
+    /** Complete when this connection sends no more of the series. Used by the event loop. */
+    private CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
 
     /** The last status and its body. Written by the event loop before the response is complete. */
     private HttpResponse head;
@@ -225,36 +263,78 @@ public final class WebConnections implements AutoCloseable {
     }
 
     boolean isOld() {
-      return System.nanoTime() - sentNanos > timeout.toNanos();
+      return System.nanoTime() - sentNanos >= timeout.toNanos();
     }
 
     void close() {
       var _ = channel.close();
     }
 
-    Response send(byte[] request) throws IOException, InterruptedException {
-      var expected = new CompletableFuture<Response>();
+    /** Sends requests until the series ends or the server announces the end of the connection. */
+    void send(Series requests) throws IOException, InterruptedException {
+      var ended = new CompletableFuture<Void>();
       sentNanos = System.nanoTime();
-      response = expected;
-      var _ =
-          channel
-              .writeAndFlush(Unpooled.wrappedBuffer(request))
-              .addListener(
-                  sent -> {
-                    if (!sent.isSuccess()) {
-                      expected.completeExceptionally(failure(sent.cause()));
-                    }
-                  });
       try {
-        return expected.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        channel.eventLoop().execute(() -> begin(requests, ended));
+        await(ended);
       } catch (ExecutionException failure) {
-        throw (IOException) failure.getCause();
-      } catch (TimeoutException late) {
-        throw new IOException("no response within " + seconds(timeout), late);
+        if (failure.getCause() instanceof IOException unanswered) {
+          throw unanswered;
+        }
+        throw new IllegalStateException("the next request could not be made", failure.getCause());
       } finally {
-        if (!expected.isDone()) {
+        // The event loop must not go on without the caller.
+        ended.cancel(false);
+        if (ended.isCompletedExceptionally()) {
           close();
         }
+      }
+    }
+
+    /** Waits for as long as each response comes in time. */
+    private void await(CompletableFuture<Void> ended)
+        throws IOException, InterruptedException, ExecutionException {
+      while (true) {
+        try {
+          ended.get(sentNanos + timeout.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+          return;
+        } catch (TimeoutException late) {
+          if (isOld()) {
+            throw new IOException("no response within " + seconds(timeout), late);
+          }
+        }
+      }
+    }
+
+    private void begin(Series requests, CompletableFuture<Void> ended) {
+      series = requests;
+      end = ended;
+      if (channel.isActive()) {
+        write();
+      } else {
+        end.completeExceptionally(failure(new ClosedChannelException()));
+      }
+    }
+
+    /** Writes the unanswered request. A failure leads to {@link #exceptionCaught}. */
+    private void write() {
+      sentNanos = System.nanoTime();
+      var request = Unpooled.wrappedBuffer(series.unanswered.orElseThrow());
+      var _ = channel.writeAndFlush(request, channel.voidPromise());
+    }
+
+    private void answer(Response response) {
+      hasResponded = true;
+      try {
+        series.answer(response);
+      } catch (RuntimeException bug) {
+        end.completeExceptionally(bug);
+        return;
+      }
+      if (series.unanswered.isPresent() && isKept() && !end.isDone()) {
+        write();
+      } else {
+        end.complete(null);
       }
     }
 
@@ -267,8 +347,13 @@ public final class WebConnections implements AutoCloseable {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, HttpObject part) throws IOException {
+      if (end.isDone()) {
+        // No request is open. Otherwise, this would count as the response to the next one.
+        var _ = context.close();
+        return;
+      }
       if (part.decoderResult().isFailure()) {
-        response.completeExceptionally(
+        end.completeExceptionally(
             new IOException("the response is not HTTP", part.decoderResult().cause()));
         var _ = context.close();
         return;
@@ -283,19 +368,18 @@ public final class WebConnections implements AutoCloseable {
       }
       if (part instanceof LastHttpContent
           && head.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
-        response.complete(
-            new Response(head.status().code(), body.toString(StandardCharsets.UTF_8)));
+        answer(new Response(head.status().code(), body.toString(StandardCharsets.UTF_8)));
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      response.completeExceptionally(failure(new ClosedChannelException()));
+      end.completeExceptionally(failure(new ClosedChannelException()));
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      response.completeExceptionally(failure(cause));
+      end.completeExceptionally(failure(cause));
       var _ = context.close();
     }
   }

@@ -312,6 +312,31 @@ class NotificationTest {
   }
 
   @Test
+  void the_events_before_and_after_a_refused_one_arrive_once() throws Exception {
+    notify(Event.S3_OBJECT_CREATED);
+    // So the events gather, and follow each other on the connections.
+    receiverMayRespond = new CompletableFuture<>();
+    var expected = new ArrayList<String>();
+    for (int number = 0; number < 60; number++) {
+      if (number == 30) {
+        put(REFUSED_KEY, "");
+      }
+      put("key-" + number, "");
+      expected.add("ObjectCreated:Put key-" + number);
+    }
+
+    receiverMayRespond.complete(true);
+
+    assertThat(awaitRecords(60))
+        .extracting(NotificationTest::summary)
+        .containsExactlyInAnyOrderElementsOf(expected);
+    while (store.notifications().failures().isEmpty()) {
+      Thread.sleep(20);
+    }
+    assertThat(store.notifications().failures().getFirst().reason()).contains(REFUSED_KEY);
+  }
+
+  @Test
   void a_new_rule_applies_at_once_also_while_events_are_being_sent() throws Exception {
     notify(Event.S3_OBJECT_CREATED);
     put(REFUSED_KEY, "");

@@ -93,7 +93,7 @@ final class AwsService implements DestinationClient {
                 Sha256.hex(form),
                 Instant.now())
             .headers();
-    var response = server.post(signed, form);
+    var response = server.post(new WebConnections.Request(signed, form));
     if (response.status() != 200) {
       var reason = ERROR.matcher(response.body());
       throw new IOException(

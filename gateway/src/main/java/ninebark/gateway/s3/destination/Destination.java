@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * A declared receiver of notifications outside the store. The first message loads the client
@@ -70,6 +71,23 @@ public final class Destination implements AutoCloseable {
             client -> {
               client.sendAll(messages);
               return messages;
+            });
+  }
+
+  /**
+   * Sends messages one after another.
+   *
+   * @param next is called when the destination has taken a message over, and returns the next one,
+   *     if any. It must not block
+   * @throws IOException if the destination may not have the last one
+   */
+  public void sendEach(Message first, Supplier<Optional<Message>> next)
+      throws IOException, InterruptedException {
+    var _ =
+        use(
+            client -> {
+              client.sendEach(first, next);
+              return first;
             });
   }
 

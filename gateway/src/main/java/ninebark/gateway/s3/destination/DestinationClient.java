@@ -1,6 +1,8 @@
 package ninebark.gateway.s3.destination;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** A connection to a destination, by the client library of its kind. Threads: safe. */
 interface DestinationClient extends AutoCloseable {
@@ -23,6 +25,19 @@ interface DestinationClient extends AutoCloseable {
   default void sendAll(List<Message> messages) throws Exception {
     for (var message : messages) {
       var _ = send(message.id(), message.key(), message.body());
+    }
+  }
+
+  /**
+   * Sends messages one after another.
+   *
+   * @param next is called when the destination has taken a message over, and returns the next one,
+   *     if any. It does not block, so an event loop may call it
+   * @throws Exception if the destination may not have the last one
+   */
+  default void sendEach(Message first, Supplier<Optional<Message>> next) throws Exception {
+    for (var message = Optional.of(first); message.isPresent(); message = next.get()) {
+      var _ = send(message.get().id(), message.get().key(), message.get().body());
     }
   }
 

@@ -2,6 +2,7 @@ package ninebark.gateway.s3.feed;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import ninebark.metadata.Change;
 
 /**
@@ -16,6 +17,28 @@ public interface Consumer {
    * @throws IOException if the consumer may not have it; it is sent again later
    */
   boolean receive(Change change) throws IOException, InterruptedException;
+
+  /**
+   * Receives changes one after another, until the series ends.
+   *
+   * @throws IOException if the consumer may not have the last one; it is sent again later
+   */
+  default void receiveEach(Change first, Series series) throws IOException, InterruptedException {
+    var change = Optional.of(first);
+    while (change.isPresent()) {
+      change = series.next(receiveAll(List.of(change.get())) > 0);
+    }
+  }
+
+  /** Changes that follow each other. Threads: one at a time, which may be an event loop. */
+  interface Series {
+    /**
+     * Confirms the last change, and returns the next one, if any. Does not block.
+     *
+     * @param wasReceived false if the last change does not concern the consumer
+     */
+    Optional<Change> next(boolean wasReceived);
+  }
 
   /** Returns the most changes that {@link #receiveAll} should get, if this is one of them. */
   default int batchCount(Change change) {

@@ -93,6 +93,11 @@ final class SendingWindow implements AutoCloseable {
     boolean isGrouped() {
       return !isAlone && consumer.batchCount(change) > 1;
     }
+
+    @SuppressWarnings("ReferenceEquality") // To compare the rules of consumers would take long.
+    boolean hasConsumerOf(Sending other) {
+      return consumer == other.consumer;
+    }
   }
 
   /** A refused change. Guarded by the window. */
@@ -179,11 +184,10 @@ final class SendingWindow implements AutoCloseable {
   private void sendAll(Lane lane) {
     try {
       for (var next = next(lane); !next.isEmpty(); next = next(lane)) {
-        var changes = next.stream().map(Sending::change).toList();
-        try {
-          accepted(next, next.getFirst().consumer().receiveAll(changes));
-        } catch (RefusedException reason) {
-          refuse(next, reason);
+        if (lane == single) {
+          new Series(next.getFirst()).send();
+        } else {
+          sendGroup(next);
         }
       }
     } catch (IOException unsent) {
@@ -199,11 +203,54 @@ final class SendingWindow implements AutoCloseable {
     }
   }
 
+  private void sendGroup(List<Sending> group) throws IOException, InterruptedException {
+    var changes = group.stream().map(Sending::change).toList();
+    try {
+      accepted(group, group.getFirst().consumer().receiveAll(changes));
+    } catch (RefusedException reason) {
+      refuse(group, reason);
+    }
+  }
+
+  /** Single changes that one consumer takes one after another. */
+  private final class Series implements Consumer.Series {
+    /** The change that is being sent. */
+    private volatile Sending current;
+
+    Series(Sending first) {
+      current = first;
+    }
+
+    void send() throws IOException, InterruptedException {
+      try {
+        current.consumer().receiveEach(current.change(), this);
+      } catch (RefusedException reason) {
+        refuse(List.of(current), reason);
+      }
+    }
+
+    @Override
+    public Optional<Change> next(boolean wasReceived) {
+      synchronized (SendingWindow.this) {
+        accepted(List.of(current), wasReceived ? 1 : 0);
+        if (!needsThread(single) || !single.ready.element().hasConsumerOf(current)) {
+          return Optional.empty();
+        }
+        current = single.ready.remove();
+        return Optional.of(current.change());
+      }
+    }
+  }
+
+  /** Returns false if a running thread of this lane should end. */
+  private boolean needsThread(Lane lane) {
+    return !isStopped() && !lane.ready.isEmpty() && lane.running <= maxThreads(lane);
+  }
+
   /** Returns changes of different keys for one consumer; none if this thread is not needed. */
-  @SuppressWarnings("ReferenceEquality") // To compare the rules of consumers would take long.
   private synchronized List<Sending> next(Lane lane) {
     var batch = new ArrayList<Sending>();
-    if (isStopped() || lane.ready.isEmpty() || lane.running > maxThreads(lane)) {
+    if (!needsThread(lane)) {
       return batch;
     }
     var first = lane.ready.remove();
@@ -212,7 +259,7 @@ final class SendingWindow implements AutoCloseable {
     var others = lane.ready.iterator();
     while (batch.size() < most && others.hasNext()) {
       var other = others.next();
-      if (other.consumer() == first.consumer()) {
+      if (other.hasConsumerOf(first)) {
         batch.add(other);
         others.remove();
       }

@@ -109,6 +109,25 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
       return message.isPresent();
     }
 
+    @Override
+    public void receiveEach(Change first, Series series) throws IOException, InterruptedException {
+      var message = firstMessage(Optional.of(first), series);
+      if (message.isPresent()) {
+        destination.sendEach(message.get(), () -> firstMessage(series.next(true), series));
+      }
+    }
+
+    /** Returns the message about the first change that a rule selects, from this one on. */
+    private Optional<Message> firstMessage(Optional<Change> from, Series series) {
+      for (var change = from; change.isPresent(); change = series.next(false)) {
+        var message = message(change.get());
+        if (message.isPresent()) {
+          return message;
+        }
+      }
+      return Optional.empty();
+    }
+
     private Optional<NotificationDocument.Rule> ruleFor(Change change) {
       boolean isSentElsewhere =
           isShared && change.requester().filter(Requester::isReplication).isPresent();

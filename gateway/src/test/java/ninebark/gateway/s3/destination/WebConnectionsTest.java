@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpsServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -15,10 +16,14 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.http.TestCertificate;
 import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
@@ -29,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class WebConnectionsTest {
   private static final byte[] BODY = "{}".getBytes(StandardCharsets.UTF_8);
+  private static final WebConnections.Request REQUEST =
+      new WebConnections.Request(Headers.builder().add("host", "test").build(), BODY);
   private static final String OK = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok";
 
   @TempDir Path folder;
@@ -37,6 +44,10 @@ class WebConnectionsTest {
   private final List<Integer> connections = new CopyOnWriteArrayList<>();
 
   private ServerSocket server;
+  private Thread responder;
+
+  /** Time before each response. */
+  private Duration pause = Duration.ZERO;
 
   @BeforeEach
   void listen() throws IOException {
@@ -53,27 +64,35 @@ class WebConnectionsTest {
    */
   private void respond(String... responses) {
     var left = List.of(responses).iterator();
-    Thread.ofVirtual()
-        .start(
-            () -> {
-              for (int number = 1; left.hasNext(); number++) {
-                try (var socket = server.accept()) {
-                  var in =
-                      new BufferedReader(
-                          new InputStreamReader(
-                              socket.getInputStream(), StandardCharsets.ISO_8859_1));
-                  for (var response = left.next(); !response.isEmpty(); response = left.next()) {
-                    while (!in.readLine().isEmpty()) {}
-                    assertThat(in.read()).isEqualTo('{');
-                    assertThat(in.read()).isEqualTo('}');
-                    connections.add(number);
-                    socket.getOutputStream().write(response.getBytes(StandardCharsets.ISO_8859_1));
+    responder =
+        Thread.ofVirtual()
+            .start(
+                () -> {
+                  for (int number = 1; left.hasNext(); number++) {
+                    try (var socket = server.accept()) {
+                      var in =
+                          new BufferedReader(
+                              new InputStreamReader(
+                                  socket.getInputStream(), StandardCharsets.ISO_8859_1));
+                      for (var response = left.next();
+                          !response.isEmpty();
+                          response = left.next()) {
+                        if (in.lines().noneMatch(String::isEmpty)) {
+                          return;
+                        }
+                        assertThat(in.read()).isEqualTo('{');
+                        assertThat(in.read()).isEqualTo('}');
+                        connections.add(number);
+                        Thread.sleep(pause);
+                        socket
+                            .getOutputStream()
+                            .write(response.getBytes(StandardCharsets.ISO_8859_1));
+                      }
+                    } catch (IOException | UncheckedIOException | InterruptedException gone) {
+                      return;
+                    }
                   }
-                } catch (IOException gone) {
-                  return;
-                }
-              }
-            });
+                });
   }
 
   private WebConnections open(Duration timeout) {
@@ -93,7 +112,7 @@ class WebConnectionsTest {
   }
 
   private static String post(WebConnections to) throws Exception {
-    var response = to.post(Headers.builder().add("host", "test").build(), BODY);
+    var response = to.post(REQUEST);
     return response.status() + " " + response.body();
   }
 
@@ -130,6 +149,65 @@ class WebConnectionsTest {
           .containsExactly("200 ok", "200 until the end", "200 ok");
     }
     assertThat(connections).containsExactly(1, 2, 3);
+  }
+
+  /** Sends so many requests as a series, and returns the bodies of their responses. */
+  private static List<String> postEach(WebConnections to, int count) throws Exception {
+    var bodies = new ArrayList<String>();
+    var _ =
+        to.postEach(
+            REQUEST,
+            response -> {
+              bodies.add(response.body());
+              return bodies.size() < count ? Optional.of(REQUEST) : Optional.empty();
+            });
+    return bodies;
+  }
+
+  private static String ok(int digit) {
+    return "HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n" + digit;
+  }
+
+  @Test
+  void a_series_goes_on_with_another_connection_if_the_server_closes_one() throws Exception {
+    respond(ok(1), ok(2), "", "HTTP/1.0 200 OK\r\n\r\n3", "", ok(4), ok(5), "");
+    try (var client = open(Duration.ofSeconds(10))) {
+      assertThat(postEach(client, 5)).containsExactly("1", "2", "3", "4", "5");
+    }
+    assertThat(connections).containsExactly(1, 1, 2, 3, 3);
+  }
+
+  @Test
+  void the_timeout_applies_to_each_response_of_a_series() throws Exception {
+    pause = Duration.ofMillis(100);
+    respond(Collections.nCopies(25, OK).toArray(String[]::new));
+    try (var client = open(Duration.ofSeconds(2))) {
+      assertThat(postEach(client, 25)).hasSize(25);
+    }
+  }
+
+  @Test
+  void a_series_ends_when_its_caller_is_interrupted() throws Exception {
+    respond(OK, OK, OK, "");
+    var caller = Thread.currentThread();
+    var hasReturned = new CompletableFuture<Boolean>();
+    var responseCount = new AtomicInteger();
+    try (var client = open(Duration.ofSeconds(10))) {
+      assertThatThrownBy(
+              () ->
+                  client.postEach(
+                      REQUEST,
+                      _ -> {
+                        responseCount.incrementAndGet();
+                        caller.interrupt();
+                        return hasReturned.thenApply(_ -> Optional.of(REQUEST)).join();
+                      }))
+          .isInstanceOf(InterruptedException.class);
+      hasReturned.complete(true);
+      responder.join();
+    }
+    assertThat(connections).hasSize(1);
+    assertThat(responseCount).hasValue(1);
   }
 
   @Test
