@@ -106,10 +106,11 @@ enum DestinationKind {
     }
   }
 
-  /** Returns the most messages to send together. HTTP has one in each request. */
+  /** Returns the most messages to send together. */
   int batchCount() {
     return switch (this) {
-      case WEBHOOK, SQS, SNS -> 1;
+      case WEBHOOK -> 1;
+      case SQS, SNS -> 10;
       case KAFKA, NATS, AMQP, MQTT, REDIS -> 100;
     };
   }
