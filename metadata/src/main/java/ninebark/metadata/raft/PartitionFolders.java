@@ -12,9 +12,6 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.Partitions.Step;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
-import ninebark.metadata.rows.Family;
-import ninebark.metadata.rows.RecordRow;
-import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.file.Folders;
@@ -98,23 +95,20 @@ final class PartitionFolders {
   }
 
   /**
-   * Creates the folder of the partition that the last applied entry split from these rows. Returns
-   * when it is durable.
+   * Creates the folder of a partition from the rows of its split. Returns when it is durable.
    *
-   * @return its group; empty if this server needs no new folder
+   * @return false if this server needs no new folder
    */
-  synchronized Optional<UUID> copy(RocksRowStore rows) throws IOException {
-    var row = rows.live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
-    var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
+  synchronized boolean create(Partition created, RocksRowStore.Copy rows) throws IOException {
     var group = created.group();
     if (!created.replicaIds().contains(replica) || Files.exists(of(group)) || wasDeleted(group)) {
-      return Optional.empty();
+      return false;
     }
     long start = System.nanoTime();
     var part = unfinished(group);
     Folders.delete(part);
     try (var copy = IndexFolder.open(part, replica, group)) {
-      rows.checkpoint(copy.rows());
+      rows.into(copy.rows());
       try (var files = Files.newDirectoryStream(copy.rows())) {
         for (var file : files) {
           Folders.sync(file);
@@ -130,7 +124,7 @@ final class PartitionFolders {
         "partition {}: copied its rows within {} ms",
         created.number(),
         (System.nanoTime() - start) / 1_000_000);
-    return Optional.of(group);
+    return true;
   }
 
   /** Creates the folder of a replica that receives its rows from the others, unless it exists. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.metadata.Command;
 import ninebark.metadata.IndexInspector;
@@ -20,6 +21,7 @@ import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
+import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.slf4j.Logger;
@@ -28,12 +30,13 @@ import org.slf4j.LoggerFactory;
 /**
  * This server's replicas of all partitions except the first one.
  *
- * <p>When the entry that splits a partition is applied, its rows are copied by hard links. No later
- * entry is applied before the copy is durable. So each replica creates the new partition from the
- * same state, also if it crashes meanwhile: it then finds the split as its last applied entry, or
- * applies it again. A server that gets a partition later is invited by its leader.
+ * <p>When the entry that splits a partition is applied, its rows are copied by hard links. Later
+ * entries are applied meanwhile, but reach the disk only when the copy is durable. So each replica
+ * creates the new partition from the same state, also if it crashes meanwhile: it then finds the
+ * split as its last applied entry, or applies it again. A server that gets a partition later is
+ * invited by its leader.
  *
- * <p>Threads: the updater's creates folders, any other starts replicas.
+ * <p>Threads: the updater's begins a copy, others finish it and start replicas.
  */
 final class Partitions implements IndexInspector, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
@@ -104,20 +107,31 @@ final class Partitions implements IndexInspector, AutoCloseable {
     }
     var numbers = NumbersRow.decode(RowKeys.SPLIT_POSITION, split.get(), 2);
     if (rows.applied().equals(new AppliedPosition(numbers[0], numbers[1]))) {
-      create(rows);
+      var created = create(rows);
+      try {
+        created.join();
+      } catch (CompletionException failed) {
+        throw new IOException(failed.getCause().getMessage(), failed.getCause());
+      }
     }
   }
 
   /**
-   * Creates this server's replica of the partition that the last applied entry split from these
-   * rows.
+   * Begins to create this server's replica of the partition that the last applied entry split from
+   * these rows. The keys that stay need not wait for it.
+   *
+   * @return complete when its folder is durable. After a failure, the rows are never flushed again
    */
-  void create(RocksRowStore rows) throws IOException {
+  CompletableFuture<Void> create(RocksRowStore rows) throws IOException {
     observer.completed(Step.APPLIED);
-    var created = folders.copy(rows);
-    if (server.isPresent() && created.isPresent()) {
-      Thread.ofPlatform().name("index-partition").start(() -> startCreated(created.get()));
-    }
+    var row = rows.live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
+    var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
+    return rows.copyInBackground(
+        copy -> {
+          if (folders.create(created, copy) && server.isPresent()) {
+            Thread.ofPlatform().name("index-partition").start(() -> startCreated(created.group()));
+          }
+        });
   }
 
   /**

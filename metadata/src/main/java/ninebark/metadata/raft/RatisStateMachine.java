@@ -181,7 +181,7 @@ final class RatisStateMachine extends BaseStateMachine {
           switch (IndexStateMachine.evaluate(decoded, store.live())) {
             case IndexStateMachine.Outcome.Evaluated(var replies, var changes) -> {
               if (rows.write(changes, position)) {
-                partitions.orElseThrow().create(store);
+                var _ = partitions.orElseThrow().create(store).exceptionally(this::cannotSplit);
               } else if (rows.bounds().hasEnded() != before.hasEnded()
                   || !rows.bounds().next().equals(before.next())) {
                 partitions.orElseThrow().merging(rows.bounds());
@@ -204,6 +204,11 @@ final class RatisStateMachine extends BaseStateMachine {
       panic.accept(failure);
       throw failure;
     }
+  }
+
+  private Void cannotSplit(Throwable cause) {
+    panic.accept(new IllegalStateException("cannot copy the rows for a new partition", cause));
+    return null;
   }
 
   @Override

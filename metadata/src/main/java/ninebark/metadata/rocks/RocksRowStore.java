@@ -11,6 +11,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.DamagedRowException;
@@ -87,8 +89,12 @@ public final class RocksRowStore implements AutoCloseable {
   private final List<AutoCloseable> owned;
   private final WriteOptions withoutLog;
   private final CompactRangeOptions shrinking = new CompactRangeOptions();
-  private final Rows live;
+  private final DeferredChanges live;
   private volatile AppliedPosition applied;
+
+  /** The last position in RocksDB; behind the applied one while changes are deferred. */
+  private volatile AppliedPosition stored;
+
   private volatile AppliedPosition flushed;
 
   private RocksRowStore(
@@ -102,13 +108,16 @@ public final class RocksRowStore implements AutoCloseable {
     owned.add(shrinking);
     var options = new ReadOptions();
     owned.add(options);
-    this.live = new LiveRows(options);
-    this.applied =
-        live.get(Family.SYSTEM, RowKeys.APPLIED)
-            .map(value -> NumbersRow.decode(RowKeys.APPLIED, value, 2))
-            .map(numbers -> new AppliedPosition(numbers[0], numbers[1]))
-            .orElse(AppliedPosition.NONE);
+    this.live = new DeferredChanges(new StoredRows(options, ReadOptions::new));
+    this.applied = positionOf(live).orElse(AppliedPosition.NONE);
+    this.stored = applied;
     this.flushed = applied;
+  }
+
+  private static Optional<AppliedPosition> positionOf(Rows rows) {
+    return rows.get(Family.SYSTEM, RowKeys.APPLIED)
+        .map(value -> NumbersRow.decode(RowKeys.APPLIED, value, 2))
+        .map(numbers -> new AppliedPosition(numbers[0], numbers[1]));
   }
 
   /** Opens the rows of an index replica. */
@@ -318,7 +327,7 @@ public final class RocksRowStore implements AutoCloseable {
   }
 
   public View view() {
-    return new View();
+    return live.read(View::new, View::close);
   }
 
   public AppliedPosition applied() {
@@ -332,6 +341,17 @@ public final class RocksRowStore implements AutoCloseable {
 
   /** Writes the changes of an entry and its position in one batch. */
   public void write(Draft changes, AppliedPosition position) throws IOException {
+    changes.put(
+        Family.SYSTEM,
+        RowKeys.APPLIED,
+        NumbersRow.encode(RowKeys.APPLIED, position.term(), position.index()));
+    if (!live.add(changes)) {
+      store(changes, position);
+    }
+    applied = position;
+  }
+
+  private void store(Draft changes, AppliedPosition position) throws IOException {
     try (var batch = new WriteBatch()) {
       changes.forEach(
           (family, key, value) -> {
@@ -341,15 +361,33 @@ public final class RocksRowStore implements AutoCloseable {
               batch.delete(families.get(family), key);
             }
           });
-      batch.put(
-          families.get(Family.SYSTEM),
-          RowKeys.APPLIED,
-          NumbersRow.encode(RowKeys.APPLIED, position.term(), position.index()));
       db.write(withoutLog, batch);
     } catch (RocksDBException e) {
       throw new IOException("cannot write the rows of the index: " + e.getMessage(), e);
     }
-    applied = position;
+    stored = position;
+  }
+
+  /** Copies the rows of one position by hard links. */
+  public interface Copy {
+    void into(Path folder) throws IOException;
+  }
+
+  /** Work with a copy of the rows. */
+  public interface CopyTask {
+    void run(Copy copy) throws IOException;
+  }
+
+  /**
+   * Lets a task on another thread copy the rows as they are now. Writes and reads go on meanwhile,
+   * but no later change reaches the disk before the task has returned. If it fails, none ever does.
+   * Threads: the one that writes.
+   *
+   * @return complete when the task has returned, and the later changes are in RocksDB
+   */
+  public CompletableFuture<Void> copyInBackground(CopyTask task) throws IOException {
+    return live.during(
+        () -> task.run(this::link), changes -> store(changes, positionOf(changes).orElseThrow()));
   }
 
   /** Sets the applied position, from which a new log continues. Threads: the one that writes. */
@@ -360,7 +398,8 @@ public final class RocksRowStore implements AutoCloseable {
 
   /** Flushes all rows written before this call, and perhaps some that are written during it. */
   public void flush() throws IOException {
-    var position = applied;
+    live.awaitEnd();
+    var position = stored;
     try (var options = new FlushOptions().setWaitForFlush(true)) {
       db.flush(options, List.copyOf(families.values()));
     } catch (RocksDBException e) {
@@ -465,6 +504,11 @@ public final class RocksRowStore implements AutoCloseable {
 
   /** Copies the current rows by hard links, for a snapshot that is sent or stored elsewhere. */
   public void checkpoint(Path folder) throws IOException {
+    live.awaitEnd();
+    link(folder);
+  }
+
+  private void link(Path folder) throws IOException {
     try (var checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(folder.toString());
     } catch (RocksDBException e) {
@@ -489,6 +533,7 @@ public final class RocksRowStore implements AutoCloseable {
 
   @Override
   public void close() {
+    live.awaitTask();
     families.values().forEach(ColumnFamilyHandle::close);
     db.close();
     closeAll(owned);
@@ -535,11 +580,17 @@ public final class RocksRowStore implements AutoCloseable {
     }
   }
 
-  private final class LiveRows implements Rows {
+  /** The rows in RocksDB, as they are now or in a snapshot. */
+  private final class StoredRows implements Rows {
     private final ReadOptions options;
+    private final Supplier<ReadOptions> newOptions;
 
-    LiveRows(ReadOptions options) {
+    /**
+     * @param newOptions returns the same options for a search, which changes and closes them
+     */
+    StoredRows(ReadOptions options, Supplier<ReadOptions> newOptions) {
       this.options = options;
+      this.newOptions = newOptions;
     }
 
     @Override
@@ -549,12 +600,12 @@ public final class RocksRowStore implements AutoCloseable {
 
     @Override
     public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-      return RocksRowStore.this.last(new ReadOptions(), family, atMost, atLeast);
+      return RocksRowStore.this.last(newOptions.get(), family, atMost, atLeast);
     }
 
     @Override
     public Cursor scan(Family family, byte[] from, byte[] until) {
-      return new RocksCursor(family, new ReadOptions(), from, until);
+      return new RocksCursor(family, newOptions.get(), from, until);
     }
   }
 
@@ -562,21 +613,26 @@ public final class RocksRowStore implements AutoCloseable {
   public final class View implements Rows, AutoCloseable {
     private final org.rocksdb.Snapshot snapshot = db.getSnapshot();
     private final ReadOptions options = new ReadOptions().setSnapshot(snapshot);
+    private final Rows rows;
+
+    private View(Optional<Draft> deferred) {
+      var then = new StoredRows(options, () -> new ReadOptions().setSnapshot(snapshot));
+      rows = deferred.isPresent() ? deferred.get().over(then) : then;
+    }
 
     @Override
     public Optional<byte[]> get(Family family, byte[] key) {
-      return RocksRowStore.this.get(options, family, key);
+      return rows.get(family, key);
     }
 
     @Override
     public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-      return RocksRowStore.this.last(
-          new ReadOptions().setSnapshot(snapshot), family, atMost, atLeast);
+      return rows.last(family, atMost, atLeast);
     }
 
     @Override
     public Cursor scan(Family family, byte[] from, byte[] until) {
-      return new RocksCursor(family, new ReadOptions().setSnapshot(snapshot), from, until);
+      return rows.scan(family, from, until);
     }
 
     @Override

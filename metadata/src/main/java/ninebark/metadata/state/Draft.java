@@ -1,6 +1,7 @@
 package ninebark.metadata.state;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -14,15 +15,36 @@ import ninebark.metadata.rows.Rows;
 
 /**
  * A state with uncommitted changes on top. The commands of one log entry see each other's changes
- * through it; the caller then writes all of them in one batch. Threads: one.
+ * through it; the caller then writes all of them in one batch. Threads: one changes it; afterwards
+ * any number may read it.
  */
 public final class Draft implements Rows {
+  private static final NavigableMap<byte[], Optional<byte[]>> UNCHANGED =
+      Collections.unmodifiableNavigableMap(new TreeMap<>(Arrays::compareUnsigned));
+
   private final Rows base;
-  private final Map<Family, NavigableMap<byte[], Optional<byte[]>>> changes =
-      new EnumMap<>(Family.class);
+  private final Map<Family, NavigableMap<byte[], Optional<byte[]>>> changes;
 
   public Draft(Rows base) {
+    this(base, new EnumMap<>(Family.class));
+  }
+
+  private Draft(Rows base, Map<Family, NavigableMap<byte[], Optional<byte[]>>> changes) {
     this.base = base;
+    this.changes = changes;
+  }
+
+  /** Returns a copy of this draft that also has the changes of a later one. */
+  public Draft plus(Draft later) {
+    var sum = new Draft(base);
+    changes.forEach((family, changed) -> sum.changes.put(family, new TreeMap<>(changed)));
+    later.changes.forEach((family, changed) -> sum.of(family).putAll(changed));
+    return sum;
+  }
+
+  /** Returns another state with these changes on top. */
+  public Rows over(Rows other) {
+    return new Draft(other, changes);
   }
 
   /** Receives one change; an empty value means that the row is deleted. */
@@ -76,7 +98,7 @@ public final class Draft implements Rows {
 
   @Override
   public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-    var changed = of(family).subMap(atLeast, true, atMost, true);
+    var changed = changes.getOrDefault(family, UNCHANGED).subMap(atLeast, true, atMost, true);
     if (changed.isEmpty()) {
       return base.last(family, atMost, atLeast);
     }
@@ -92,7 +114,8 @@ public final class Draft implements Rows {
 
   @Override
   public Cursor scan(Family family, byte[] from, byte[] until) {
-    return new MergedCursor(base.scan(family, from, until), of(family), from, until);
+    return new MergedCursor(
+        base.scan(family, from, until), changes.getOrDefault(family, UNCHANGED), from, until);
   }
 
   /** Merges the base's rows with the changes. The draft must not change while a cursor is open. */

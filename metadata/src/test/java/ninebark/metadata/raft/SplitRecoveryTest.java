@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -118,17 +120,19 @@ class SplitRecoveryTest {
       var folders = new PartitionFolders(path, "r1", observer);
       var partitions = new Partitions(folders, observer);
       partitions.complete(rows.store());
+      var creating = CompletableFuture.<Void>completedFuture(null);
       for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
         var store = rows.store();
         var outcome = IndexStateMachine.evaluate(EntryFormat.decode(log.get(at)), store.live());
         var changes = ((IndexStateMachine.Outcome.Evaluated) outcome).changes();
         if (rows.write(changes, new AppliedPosition(1, at))) {
-          partitions.create(store);
+          creating = partitions.create(store);
         }
         if (flushes.nextInt(8) == 0) {
           rows.flush();
         }
       }
+      creating.join();
       try (var next = IndexFolder.open(folders.of(NEXT), "r1", NEXT);
           var created = ReplicaRows.open(next, memory)) {
         var partition = folders.begin(next, created).orElseThrow();
@@ -215,7 +219,9 @@ class SplitRecoveryTest {
                       }
                     });
             throw new AssertionError("the step " + last + " was not reached");
-          } catch (End end) {
+          } catch (End | IOException | CompletionException end) {
+            // Some steps run on another thread.
+            assertThat(end instanceof End ? end : end.getCause()).isInstanceOf(End.class);
             assertThat(run(left, log, new Random(seed), memory, _ -> {}))
                 .as("seed %s, end after %s; replay with -Dseed=%s -Dseeds=1", seed, last, seed)
                 .isEqualTo(expected);
