@@ -384,7 +384,7 @@ public record IndexRecovery(
         progress.report("found " + movedCount + " stripes that were moved after the snapshot");
       }
       long unreadableCount = countUnreadable(index, inventory);
-      var known = findKnown(index, inventory);
+      var known = findKnown(index, inventory, restored.lastBucket);
       var found =
           ContentAssembler.find(
               inventory.stripes(),
@@ -438,12 +438,18 @@ public record IndexRecovery(
 
   private record Replayed(long unreadableCount, CommandReplay replay) {}
 
-  private static Set<StripeId> findKnown(RaftIndex index, ShardInventory inventory)
+  /**
+   * Returns the stripes that need no replay. A bucket that the first partition's snapshot lacks is
+   * recovered from all its stripes, also from those that newer snapshots have as garbage.
+   */
+  private static Set<StripeId> findKnown(RaftIndex index, ShardInventory inventory, long lastBucket)
       throws IOException {
     var known = new HashSet<StripeId>();
     var page = new ArrayList<StripeId>();
     for (var stripe : inventory.stripes()) {
-      page.add(stripe.extent().stripe());
+      if (stripe.owner().bucket() <= lastBucket) {
+        page.add(stripe.extent().stripe());
+      }
       if (page.size() == PAGE_SIZE) {
         known.addAll(index.query(new Query.FindKnownStripes(page)));
         page.clear();

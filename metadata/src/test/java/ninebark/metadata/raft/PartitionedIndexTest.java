@@ -73,14 +73,14 @@ class PartitionedIndexTest {
   private final int seedCount = Integer.getInteger("seeds", 12);
 
   /** The state machine and the rows of one partition. */
-  private static final class MemoryPartition implements PartitionClient {
+  static final class MemoryPartition implements PartitionClient {
     private final Map<UUID, MemoryPartition> all;
     private final AtomicInteger callsLeft;
     private final SimulatedSettings settings;
-    private final MemoryRows rows;
+    final MemoryRows rows;
     private final MemoryIndex index;
     private boolean isGone;
-    private Instant now = Instant.ofEpochMilli(1_000_000);
+    Instant now = Instant.ofEpochMilli(1_000_000);
     private int requestCount;
 
     /** Other work, which runs once before the next request of some kind. */

@@ -1,0 +1,312 @@
+package ninebark.metadata.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import ninebark.erasure.Scheme;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.Command;
+import ninebark.metadata.Command.LifecycleTarget;
+import ninebark.metadata.Content;
+import ninebark.metadata.ETag;
+import ninebark.metadata.Index;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Listing;
+import ninebark.metadata.NewObject;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.MemoryRows;
+import ninebark.metadata.fixture.StandaloneIndex;
+import ninebark.metadata.raft.PartitionedIndexTest.MemoryPartition;
+import ninebark.metadata.recovery.IndexRecovery;
+import ninebark.metadata.recovery.RecoveryResult;
+import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.metadata.rocks.RocksRowStore;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.RecoveryRecordFormat;
+import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.metadata.snapshot.SnapshotConfig;
+import ninebark.metadata.state.Draft;
+import ninebark.metadata.state.PartitionState;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.background.ClientTraffic;
+import ninebark.storagenode.placement.Placement;
+import ninebark.storagenode.shard.LocalDisks;
+import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.shard.ShardStoreConfig;
+import ninebark.storagenode.stripe.StripeConfig;
+import ninebark.storagenode.stripe.StripeStore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Recovers an index from snapshots of different times, on real disks. Its partitions begin at the
+ * keys "h" and "p" of the bucket "kept".
+ */
+class RecoverPartitionsTest {
+  private static final UUID CLUSTER = new UUID(1, 1);
+  private static final AccountId OWNER = new AccountId("owner");
+  private static final Scheme SCHEME = Scheme.rs(2, 1);
+  private static final DataCipher CIPHER = new DataCipher(new byte[32]);
+  private static final int LENGTH = 100;
+
+  @TempDir Path folder;
+  private final RocksMemory memory = new RocksMemory(32 << 20);
+  private final Map<UUID, MemoryPartition> partitions = new LinkedHashMap<>();
+  private final MemoryPartition first =
+      new MemoryPartition(
+          partitions,
+          new AtomicInteger(Integer.MAX_VALUE),
+          new SimulatedSettings(new Random(1)),
+          new MemoryRows());
+  private final PartitionedIndex index =
+      new PartitionedIndex(first, next -> partitions.get(next.group()));
+  private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private long serial;
+  private List<DiskLocation> locations;
+  private LocalDisks disks;
+  private StripeStore stripes;
+  private MemoryPartition second;
+  private MemoryPartition third;
+  private Bucket bucket;
+  private RecoveryResult result;
+
+  @BeforeEach
+  void split() throws IOException {
+    var layout = new ArrayList<LocalDisks.Layout>();
+    for (int az = 1; az <= SCHEME.n(); az++) {
+      layout.add(new LocalDisks.Layout("az-" + az, "node-" + az, 1));
+    }
+    var config = ShardStoreConfig.DEFAULT;
+    var meters = new SimpleMeterRegistry();
+    locations = LocalDisks.create(folder, CLUSTER, layout, config, UUID::randomUUID);
+    disks = LocalDisks.open(folder, CLUSTER, locations, config, memory, meters);
+    var placed =
+        (Placement.Result.Placed)
+            Placement.place(locations, SCHEME, 1, 0, 42, Placement.Demand.NOTHING);
+    var map = new ClusterMap(CLUSTER, 1, locations, placed.groups());
+    stripes =
+        new StripeStore(
+            StripeConfig.DEFAULT,
+            CIPHER,
+            () -> map,
+            disks::disk,
+            () -> now,
+            ThreadLocalRandom::current,
+            (_, _, _, _) -> {},
+            new ClientTraffic(),
+            meters);
+    partitions.put(new UUID(0, 0), first);
+    pass(Duration.ZERO);
+    index.submit(new Command.PublishClusterMap(map));
+    bucket = RaftIndexTest.bucket(index, "kept");
+    second = splitAt("h");
+    third = splitAt("p");
+    snapshot(third, second, first);
+  }
+
+  @AfterEach
+  void close() {
+    stripes.close();
+    disks.close();
+    memory.close();
+  }
+
+  private MemoryPartition splitAt(String key) throws IOException {
+    var group = new UUID(1, ++serial);
+    var from = new KeyPosition(bucket.id(), new ObjectKey(key));
+    index.submit(new Command.SplitPartition(from, group, List.of()));
+    pass(Duration.ZERO);
+    for (var partition : partitions.values()) {
+      partition.submit(new Command.TrimPartition(1000));
+    }
+    return partitions.get(group);
+  }
+
+  private void pass(Duration time) {
+    now = now.plus(time);
+    partitions.values().forEach(partition -> partition.now = now);
+  }
+
+  /** The rows of a partition as the files of RocksDB. */
+  private final class Replica implements IndexSnapshots.Source {
+    private final MemoryRows rows;
+
+    Replica(MemoryRows rows) {
+      this.rows = rows;
+    }
+
+    @Override
+    public boolean isLeader() {
+      return true;
+    }
+
+    @Override
+    public PartitionBounds bounds() {
+      return PartitionState.boundsOf(rows);
+    }
+
+    @Override
+    public void copyRows(Path into) throws IOException {
+      try (var store = RocksRowStore.open(folder.resolve("rows-" + ++serial), memory)) {
+        var all = new Draft(store.live());
+        for (var family : Family.values()) {
+          rows.all(family, new byte[0]).forEach(row -> all.put(family, row.key(), row.value()));
+        }
+        store.write(all, new AppliedPosition(1, 1));
+        store.flush();
+        store.checkpoint(into);
+      }
+    }
+
+    @Override
+    public Inspection inspect() {
+      return new Inspection(0, List.of());
+    }
+  }
+
+  /** Stores snapshots of these partitions, two minutes after the last change. */
+  private void snapshot(MemoryPartition... some) throws IOException {
+    pass(Duration.ofMinutes(2));
+    for (var partition : some) {
+      try (var snapshots =
+          new IndexSnapshots(
+              folder.resolve("copy"),
+              new Replica(partition.rows),
+              index,
+              new IndexSnapshots.Storage(stripes, "STANDARD", () -> SCHEME, () -> ++serial),
+              CLUSTER,
+              SnapshotConfig.DEFAULT,
+              () -> now,
+              new SimpleMeterRegistry())) {
+        var _ = snapshots.take();
+      }
+    }
+    pass(Duration.ofSeconds(1));
+  }
+
+  private RaftIndex recover() throws IOException {
+    var access =
+        new IndexRecovery.DiskAccess() {
+          @Override
+          public Collection<? extends ShardDisk> disks() {
+            return disks.all();
+          }
+
+          @Override
+          public List<DiskLocation> locations() {
+            return locations;
+          }
+
+          @Override
+          public boolean connectJoined(Map<String, String> joined) {
+            return false;
+          }
+        };
+    var recovery =
+        new IndexRecovery(
+            folder.resolve("work"),
+            new ReplicaMembership.Standalone(Optional.empty()),
+            CLUSTER,
+            access,
+            CIPHER,
+            _ -> stripes,
+            memory,
+            IndexLimits.DEFAULT,
+            _ -> {});
+    result = recovery.recover(folder.resolve("index"));
+    return StandaloneIndex.open(folder.resolve("index"), IndexLimits.DEFAULT, memory);
+  }
+
+  private Content.Striped write(String key, RecoveryRecord recoveryRecord) throws IOException {
+    pass(Duration.ofMillis(1));
+    var owner = new StripeOwner(bucket.id().value(), key, ++serial, 0);
+    try (var writer = stripes.write(owner, SCHEME)) {
+      writer.write(ByteBuffer.allocate(LENGTH));
+      writer.setRecoveryRecord(recoveryRecord);
+      return new Content.Striped(writer.finish());
+    }
+  }
+
+  private Command.PutObject object(String key, String etag, Content content) {
+    var object =
+        new NewObject(new ETag(etag), LENGTH, "STANDARD", OWNER, List.of(), List.of(), content);
+    return new Command.PutObject(bucket.id(), new ObjectKey(key), object, Precondition.NONE);
+  }
+
+  private Command.PutObject small(String key, String etag) {
+    return object(key, etag, new Content.Inline(new byte[LENGTH]));
+  }
+
+  /** Stores an object with a recovery record. */
+  private Content.Striped putLarge(String key, String etag) throws IOException {
+    var settings = index.findBucket(bucket.name().value()).orElseThrow();
+    var content = write(key, RecoveryRecordFormat.encode(settings, small(key, etag)));
+    assertThat(index.submit(object(key, etag, content))).isInstanceOf(Reply.PutObject.Stored.class);
+    return content;
+  }
+
+  /** Returns the key and the ETag of each current object of the bucket. */
+  private List<String> objects(Index from) throws IOException {
+    var id = from.findBucket(bucket.name().value()).orElseThrow().id();
+    return from.query(new Query.ListObjects(id, "", "", "", 100)).entries().stream()
+        .map(entry -> (Listing.Entry.Key) entry)
+        .map(entry -> entry.key() + " " + entry.etag().value())
+        .toList();
+  }
+
+  @Test
+  void a_bucket_that_is_newer_than_the_first_snapshot_keeps_a_version_that_changed_its_class()
+      throws Exception {
+    bucket = RaftIndexTest.bucket(index, "newer");
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var before = putLarge("a", "one");
+    var key = new ObjectKey("a");
+    var info = index.query(new Query.HeadObject(bucket.id(), key)).hit().orElseThrow();
+    var transition =
+        new Command.Transition(
+            bucket.id(),
+            key,
+            index.findBucket("newer").orElseThrow().epoch(),
+            new LifecycleTarget.Current(
+                info.version(), info.lastModified(), info.etag(), List.of()),
+            "STANDARD",
+            "GLACIER",
+            new Command.NewLocation.Stripes(
+                before.extents().getFirst().stripe(), write("a", RecoveryRecord.NONE).extents()));
+    assertThat(index.submit(transition)).isInstanceOf(Reply.Transition.Done.class);
+    snapshot(third);
+
+    try (var recovered = recover()) {
+      assertThat(result.recreatedBuckets()).containsExactly("newer");
+      assertThat(objects(recovered)).containsExactly("a one");
+    }
+  }
+}
