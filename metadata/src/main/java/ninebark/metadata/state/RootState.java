@@ -599,8 +599,10 @@ final class RootState {
     }
     var deletedBucket = first.getFirst().key();
     var ofBucket = RowKeys.bucketPrefix(RowKeys.deletedBucketOf(deletedBucket));
+    // Uploads of another partition may have been completed there. Trimming removes their rows.
     var uploads =
-        rows.first(MAX_ABORTED_PER_ENTRY, Family.UPLOADS, ofBucket, RowKeys.after(ofBucket));
+        new OwnRows(rows, batch.bounds())
+            .first(MAX_ABORTED_PER_ENTRY, Family.UPLOADS, ofBucket, RowKeys.after(ofBucket));
     for (var upload : uploads) {
       KeyspaceState.discard(batch, upload);
     }

@@ -1101,6 +1101,38 @@ class PartitionedIndexTest {
   }
 
   @Test
+  void a_deleted_bucket_erases_no_parts_that_were_completed_and_copied_in_another_partition()
+      throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var id = bucket.id();
+    var key = Run.key(KEYS - 1);
+    var upload = new UploadId("%032x".formatted(1));
+    var etag = new ETag("e");
+    run.both(
+        new Command.CreateUpload(
+            id, key, upload, 7, "STANDARD", OWNER, List.of(), Optional.empty()));
+    run.both(new Command.PutPart(id, key, upload, 1, etag, 100, List.of(), run.stripes(1)));
+    // The first partition is not trimmed, so it still has the row of the upload.
+    var from = new KeyPosition(id, Run.key(KEYS / 2));
+    run.split.submit(new Command.SplitPartition(from, new UUID(1, 1), List.of()));
+    var parts = List.of(new Command.CompletedPart(1, etag));
+    run.both(
+        new Command.CompleteUpload(id, key, upload, parts, etag, List.of(), Precondition.NONE));
+    var found = run.split.query(new Query.HeadObject(id, key)).hit().orElseThrow();
+    run.both(Run.copy(run.buckets.getLast(), key, bucket, found, false));
+    run.both(new Command.DeleteObject(id, key, Precondition.NONE));
+
+    run.both(new Command.DeleteBucket(id));
+    run.both(new Command.RaiseGcWatermark(1));
+    for (var partition : run.split.partitions()) {
+      while (run.collectGarbage(partition)) {}
+    }
+
+    run.compareObject(run.buckets.getLast(), key);
+  }
+
+  @Test
   void a_rename_between_partitions_is_finished_after_its_gateway_ended_at_any_moment()
       throws Exception {
     var outcomes = new HashSet<Boolean>();
