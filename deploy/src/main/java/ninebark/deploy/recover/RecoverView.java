@@ -61,7 +61,8 @@ public record RecoverView(boolean recovered, RecoveryResult result) {
           """
 
           The index had %d partitions, and the time above is that of their oldest snapshot. An object that was
-          renamed or moved to another partition since may have both names, or NONE.
+          renamed to another partition since has its old name, or both, unless that name was written again.
+          An object of up to 16 KiB that was copied and then deleted since may be MISSING under both names.
           """
               .formatted(result.partitionCount()));
     }

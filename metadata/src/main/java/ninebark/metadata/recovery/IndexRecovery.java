@@ -41,6 +41,7 @@ import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.metadata.snapshot.SnapshotReader;
 import ninebark.metadata.state.PartitionMerge;
 import ninebark.metadata.state.PartitionState;
+import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
@@ -82,6 +83,9 @@ public record IndexRecovery(
    * snapshot by more than this, and not in the snapshot, was never acknowledged or was deleted.
    */
   private static final Duration MAX_COMMIT_TIME = Duration.ofMinutes(10);
+
+  /** Gateways date renames, and leaders date snapshots. Their clocks differ by less than this. */
+  private static final Duration CLOCK_MARGIN = Duration.ofMinutes(1);
 
   private static final int PAGE_SIZE = 500;
 
@@ -312,21 +316,38 @@ public record IndexRecovery(
       throws IOException {
     var times = new TreeMap<KeyPosition, Instant>();
     try (var merged = RocksRowStore.open(rows, memory)) {
-      while (PartitionState.boundsOf(merged.live()).next().isPresent()) {
-        var next = PartitionState.boundsOf(merged.live()).next().get();
-        var folder = work.resolve("next");
-        times.put(next.from(), restoreNewest(inventory, reader, next.number(), folder).takenAt());
-        try (var rowsOfNext = RocksRowStore.open(folder, memory)) {
-          PartitionMerge.merge(
-              merged.live(), changes -> merged.write(changes, merged.applied()), rowsOfNext.live());
+      var restored = new Restored(first, times, PartitionState.lastBucket(merged.live()));
+      // All are restored first, because the time of the oldest decides which renames are undone.
+      var folders = new ArrayList<Path>();
+      var next = PartitionState.boundsOf(merged.live()).next();
+      while (next.isPresent()) {
+        long number = next.get().number();
+        var folder = work.resolve("partition-" + number);
+        times.put(next.get().from(), restoreNewest(inventory, reader, number, folder).takenAt());
+        folders.add(folder);
+        try (var partition = RocksRowStore.open(folder, memory)) {
+          next = PartitionState.boundsOf(partition.live()).next();
         }
-        Folders.delete(folder);
+      }
+      if (!folders.isEmpty()) {
+        merge(merged, folders, restored.oldest().minus(CLOCK_MARGIN).toEpochMilli());
+        progress.report("merged " + (folders.size() + 1) + " partitions of the index into one");
       }
       merged.flush();
-      if (!times.isEmpty()) {
-        progress.report("merged " + (times.size() + 1) + " partitions of the index into one");
+      return restored;
+    }
+  }
+
+  /** Adds partitions to the first one, and undoes the renames between them since a time. */
+  private void merge(RocksRowStore merged, List<Path> others, long sinceMillis) throws IOException {
+    PartitionMerge.Writer writer = changes -> merged.write(changes, merged.applied());
+    RenamedObjects.restore(merged.live(), writer, merged.live(), sinceMillis);
+    for (var folder : others) {
+      try (var next = RocksRowStore.open(folder, memory)) {
+        PartitionMerge.merge(merged.live(), writer, next.live());
+        RenamedObjects.restore(merged.live(), writer, next.live(), sinceMillis);
       }
-      return new Restored(first, times, PartitionState.lastBucket(merged.live()));
+      Folders.delete(folder);
     }
   }
 

@@ -1,6 +1,9 @@
 package ninebark.metadata.rows;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.metadata.Content;
 import ninebark.storagenode.Extent;
 
 /**
@@ -17,6 +20,15 @@ public sealed interface GarbageRow {
 
   /** Parts that another partition has or had too: their rows are removed, and nothing is erased. */
   record OtherParts(long content) implements GarbageRow {}
+
+  /**
+   * An object that was renamed to another partition, for a recovery. It references no stripes.
+   *
+   * @param version its row as VERSIONS would have it
+   * @param content empty for parts, whose rows stay as garbage
+   */
+  record Renamed(Row version, Optional<Content> content, Map<String, AnnotationRow> annotations)
+      implements GarbageRow {}
 
   default byte[] encode(byte[] key) {
     return FORMAT.encode(key, this);

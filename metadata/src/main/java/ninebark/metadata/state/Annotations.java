@@ -99,7 +99,7 @@ final class Annotations {
     return new ObjectRow.Annotations(set, source.count());
   }
 
-  private static List<Row> all(Rows rows, ObjectRow.Annotations set) {
+  static List<Row> all(Rows rows, ObjectRow.Annotations set) {
     return set.count() == 0
         ? List.of()
         : rows.all(Family.ANNOTATIONS, RowKeys.annotations(set.set()));

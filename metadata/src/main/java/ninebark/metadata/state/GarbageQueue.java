@@ -143,6 +143,12 @@ final class GarbageQueue {
     countGarbage(batch, head.parts(), head.bytes());
   }
 
+  /** Queues a renamed object with the time of its removal. */
+  static void add(Batch batch, long removedMillis, GarbageRow.Renamed row) {
+    var key = RowKeys.garbage(new GarbageId(removedMillis, batch.nextGarbage(1)));
+    batch.rows().put(Family.GARBAGE, key, row.encode(key));
+  }
+
   private static void put(Batch batch, long serial, GarbageRow row) {
     var key = RowKeys.garbage(new GarbageId(batch.clock(), serial));
     batch.rows().put(Family.GARBAGE, key, row.encode(key));
@@ -204,6 +210,11 @@ final class GarbageQueue {
           countGarbage(batch, -1, -bytes(extents));
         }
       }
+      case GarbageRow.Renamed _ -> {
+        if (partNumber == 0) {
+          batch.rows().delete(Family.GARBAGE, row.key());
+        }
+      }
       case GarbageRow.Parts(long content) -> {
         if (partNumber > 0) {
           removePart(batch, row.key(), content, (int) partNumber, false);
@@ -262,7 +273,7 @@ final class GarbageQueue {
     }
   }
 
-  private static List<Extent> extentsOf(Content content) {
+  static List<Extent> extentsOf(Content content) {
     return content instanceof Content.Striped(var extents) ? extents : List.of();
   }
 
@@ -292,6 +303,7 @@ final class GarbageQueue {
             found.add(new Garbage(id, Optional.empty(), erasable(rows, list, occurrences)));
             extents += list.size();
           }
+          case GarbageRow.Renamed _ -> found.add(new Garbage(id, Optional.empty(), List.of()));
           case GarbageRow.Parts(long content) -> {
             var parts = RowKeys.parts(content);
             try (var walk = rows.scan(Family.PARTS, parts, RowKeys.after(parts))) {

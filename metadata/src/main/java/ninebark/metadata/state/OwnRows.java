@@ -84,7 +84,7 @@ public final class OwnRows implements Rows {
     };
   }
 
-  private boolean contains(byte[] key) {
+  boolean contains(byte[] key) {
     return Arrays.compareUnsigned(key, start) >= 0 && Arrays.compareUnsigned(key, end) < 0;
   }
 

@@ -182,9 +182,15 @@ public final class PartitionMerge {
           GarbageQueue.discardParts(batch, content);
         }
       }
-      case GarbageRow.OtherParts _ -> {
-        // They were only removed there.
+      case GarbageRow.OtherParts(long content) -> {
+        // They may be those of a renamed object, which a recovery needs.
+        if (PartsHead.read(batch.rows(), content).isEmpty()) {
+          var _ = takeParts(content);
+          GarbageQueue.handOverParts(batch, content);
+        }
       }
+      case GarbageRow.Renamed renamed ->
+          GarbageQueue.add(batch, RowKeys.garbageOf(row.key()).sinceMillis(), renamed);
     }
   }
 

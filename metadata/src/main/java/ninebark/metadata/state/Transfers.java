@@ -148,6 +148,7 @@ final class Transfers {
   private static void removeSource(Batch batch, Bucket bucket, ObjectKey key) {
     var stack = new VersionStack(batch, bucket, key);
     var source = stack.versions().current().orElseThrow();
+    RenamedObjects.add(batch, bucket.id(), key, source.row());
     if (bucket.versioning() != Versioning.OFF) {
       var _ = stack.pushMarker(bucket.owner(), Optional.of(source));
       return;

@@ -331,6 +331,13 @@ final class VersionStack {
 
   /** Removes one version permanently; the next older version becomes the newest. */
   void remove(StoredVersion version) {
+    drop(version);
+    ChangeRows.removed(batch, bucket, name, version.id(), false);
+    keepDeleted();
+  }
+
+  /** Removes a version without an entry in the change feed. */
+  void drop(StoredVersion version) {
     boolean wasNewest =
         switch (version) {
           case StoredVersion.ObjectVersion(var row, boolean current) -> current;
@@ -347,8 +354,12 @@ final class VersionStack {
     if (wasNewest && bucket.versioning() != Versioning.OFF) {
       promoteNewestOlderThan(version.number());
     }
-    ChangeRows.removed(batch, bucket, name, version.id(), false);
-    keepDeleted();
+  }
+
+  /** Adds a removed object again as the newest version, without an entry in the change feed. */
+  void putBack(ObjectRow row) {
+    versions.current().ifPresent(this::moveToVersions);
+    putCurrent(row);
   }
 
   /** Makes the newest version below the removed number current, if it is an object. */

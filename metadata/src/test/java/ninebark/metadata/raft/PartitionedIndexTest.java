@@ -54,6 +54,7 @@ import ninebark.metadata.state.ChangedObjectsTest;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionMerge;
 import ninebark.metadata.state.PartitionState;
+import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
@@ -1317,6 +1318,44 @@ class PartitionedIndexTest {
     assertThat(Run.objects(recovered, RaftIndexTest.bucket(recovered, "other"), "", "", 9))
         .isEmpty();
     assertThat(Run.left(merged)).isEmpty();
+  }
+
+  @Test
+  void a_recovery_from_snapshots_of_any_times_has_exact_counters_and_references() throws Exception {
+    for (long seed = firstSeed; seed < firstSeed + seedCount; seed++) {
+      var run = new Run(seed);
+      var snapshots = new HashMap<UUID, MemoryRows>();
+      for (int step = 0; step < STEPS; step++) {
+        run.step();
+        run.partitions.forEach(
+            (group, partition) -> {
+              if (!snapshots.containsKey(group) || run.random.nextInt(60) == 0) {
+                snapshots.put(group, partition.rows.copy());
+              }
+            });
+      }
+      var merged = snapshots.get(new UUID(0, 0));
+      var next = PartitionState.boundsOf(merged).next();
+      RenamedObjects.restore(merged, merged::write, merged, 0);
+      for (; next.isPresent(); next = PartitionState.boundsOf(merged).next()) {
+        var rows = snapshots.get(next.get().group());
+        PartitionMerge.merge(merged, merged::write, rows);
+        RenamedObjects.restore(merged, merged::write, rows, 0);
+      }
+      var recovered = new MemoryIndex(() -> Instant.ofEpochMilli(1_000_000), merged);
+      var erased = new HashSet<StripeId>();
+      while (run.collectGarbage(recovered, erased)) {}
+      var references = new Query.ListReferences(ReferencePosition.START, 100_000);
+      assertThat(recovered.query(references).references())
+          .as("seed %s", seed)
+          .flatMap(each -> each.extents().stream().map(Extent::stripe).toList())
+          .noneMatch(erased::contains);
+      run.buckets.clear();
+      run.buckets.addAll(recovered.query(new Query.ListAllBuckets(new BucketId(0), 100)));
+      run.deleteAll(recovered);
+      while (run.collectGarbage(recovered, erased)) {}
+      assertThat(Run.left(merged)).as("seed %s", seed).isEmpty();
+    }
   }
 
   @Test

@@ -25,6 +25,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Garbage;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Listing;
@@ -34,6 +35,9 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.UploadId;
+import ninebark.metadata.VersionListing;
+import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.fixture.StandaloneIndex;
@@ -51,6 +55,7 @@ import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeOwner;
@@ -65,6 +70,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Recovers an index from snapshots of different times, on real disks. Its partitions begin at the
@@ -273,6 +281,57 @@ class RecoverPartitionsTest {
     return content;
   }
 
+  /** Stores an object by a multipart upload with one part. */
+  private Content.Striped putInParts(String name, String etag) throws IOException {
+    var id = bucket.id();
+    var key = new ObjectKey(name);
+    var upload = new UploadId("%032x".formatted(++serial));
+    var content = write(name, RecoveryRecord.NONE);
+    var tag = new ETag(etag);
+    var parts = List.of(new Command.CompletedPart(1, tag));
+    index.submit(
+        new Command.CreateUpload(
+            id, key, upload, 1_000_000 + serial, "STANDARD", OWNER, List.of(), Optional.empty()));
+    index.submit(new Command.PutPart(id, key, upload, 1, tag, LENGTH, List.of(), content));
+    index.submit(
+        new Command.CompleteUpload(id, key, upload, parts, tag, List.of(), Precondition.NONE));
+    return content;
+  }
+
+  private void rename(String from, String to) throws IOException {
+    var rename =
+        new Command.RenameObject(
+            bucket.id(),
+            new ObjectKey(to),
+            new ObjectKey(from),
+            Precondition.NONE,
+            Precondition.NONE);
+    assertThat(index.submit(rename)).isInstanceOf(Reply.RenameObject.Renamed.class);
+  }
+
+  private void delete(String key) throws IOException {
+    index.submit(new Command.DeleteObject(bucket.id(), new ObjectKey(key), Precondition.NONE));
+  }
+
+  private List<VersionListing.Entry> versions(Index from) throws IOException {
+    return from.query(new Query.ListVersions(bucket.id(), "", "", Optional.empty(), 100)).entries();
+  }
+
+  private Content content(Index from, String key) throws IOException {
+    var found = from.query(new Query.ReadObject(bucket.id(), new ObjectKey(key)));
+    var content = found.hit().orElseThrow().content();
+    return content instanceof Content.Parts parts
+        ? from.query(new Query.ReadParts(parts, 0, 9)).getFirst().content()
+        : content;
+  }
+
+  /** Empties the garbage queue, and returns the stripes that would be erased. */
+  private static List<Extent> collectGarbage(Index from) throws IOException {
+    var garbage = from.query(new Query.ListGarbage(Long.MAX_VALUE, 1000));
+    from.submit(new Command.RemoveGarbage(garbage.stream().map(Garbage::id).toList()));
+    return garbage.stream().flatMap(each -> each.extents().stream()).toList();
+  }
+
   /** Returns the key and the ETag of each current object of the bucket. */
   private List<String> objects(Index from) throws IOException {
     var id = from.findBucket(bucket.name().value()).orElseThrow().id();
@@ -307,6 +366,140 @@ class RecoverPartitionsTest {
     try (var recovered = recover()) {
       assertThat(result.recreatedBuckets()).containsExactly("newer");
       assertThat(objects(recovered)).containsExactly("a one");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "i"})
+  void objects_that_were_renamed_to_a_partition_with_an_older_snapshot_have_their_old_names(
+      String prefix) throws Exception {
+    var large = putLarge(prefix + "1", "large");
+    var inParts = putInParts(prefix + "2", "parts");
+    index.submit(small(prefix + "3", "small"));
+    var note = write(prefix + "3", RecoveryRecord.NONE);
+    var annotated = new ObjectKey(prefix + "3");
+    index.submit(
+        new Command.PutAnnotation(
+            bucket.id(),
+            annotated,
+            VersionSelector.CURRENT,
+            "note",
+            new ETag("n"),
+            LENGTH,
+            List.of(),
+            note,
+            Precondition.NONE));
+    var use = index.query(new Query.MeasureUse(bucket.id()));
+    snapshot(third);
+    for (int i = 1; i <= 3; i++) {
+      rename(prefix + i, "x" + i);
+    }
+    snapshot(first, second);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered))
+          .containsExactly(prefix + "1 large", prefix + "2 parts", prefix + "3 small");
+      assertThat(recovered.query(new Query.MeasureUse(bucket.id()))).isEqualTo(use);
+      assertThat(recovered.query(new Query.MeasureAccount(OWNER)).use()).isEqualTo(use);
+      assertThat(collectGarbage(recovered))
+          .doesNotContain(
+              large.extents().getFirst(), inParts.extents().getFirst(), note.extents().getFirst());
+      assertThat(content(recovered, prefix + "1")).isEqualTo(large);
+      assertThat(content(recovered, prefix + "2")).isEqualTo(inParts);
+      var read = new Query.ReadAnnotation(bucket.id(), annotated, VersionSelector.CURRENT, "note");
+      assertThat(recovered.query(read).hit().orElseThrow().orElseThrow().content()).isEqualTo(note);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Versioning.class)
+  void a_renamed_object_is_the_current_version_of_its_old_name(Versioning versioning)
+      throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), versioning));
+    index.submit(small("i", "moved"));
+    var before = versions(index);
+    snapshot(third);
+    rename("i", "x");
+    snapshot(first, second);
+
+    try (var recovered = recover()) {
+      assertThat(versions(recovered)).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void an_old_name_that_was_written_again_keeps_its_newer_object() throws Exception {
+    index.submit(small("i", "renamed"));
+    snapshot(third);
+    rename("i", "x");
+    index.submit(small("i", "newer"));
+    snapshot(first, second);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("i newer");
+    }
+  }
+
+  /** Otherwise, deleting small objects would need more space, also on a full disk. */
+  @Test
+  void a_deletion_leaves_no_row_for_a_recovery() throws Exception {
+    index.submit(small("i", "small"));
+
+    delete("i");
+
+    assertThat(second.rows.all(Family.GARBAGE, new byte[0])).isEmpty();
+  }
+
+  @Test
+  void a_renamed_object_is_recovered_after_its_old_partition_was_merged() throws Exception {
+    var content = putInParts("i", "parts");
+    snapshot(third);
+    rename("i", "x");
+    var group = PartitionState.boundsOf(second.rows).own().orElseThrow().group();
+    assertThat(index.submit(new Command.EndPartition(group)))
+        .isInstanceOf(Reply.EndPartition.Ended.class);
+    snapshot(first);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("i parts");
+      assertThat(content(recovered, "i")).isEqualTo(content);
+    }
+  }
+
+  @Test
+  void a_split_that_is_not_trimmed_brings_back_nothing_for_the_keys_of_the_other_half()
+      throws Exception {
+    index.submit(small("b", "kept"));
+    index.submit(small("e", "renamed"));
+    snapshot(second, third);
+    rename("b", "x");
+    rename("e", "y");
+    var group = new UUID(2, 1);
+    var from = new KeyPosition(bucket.id(), new ObjectKey("d"));
+    index.submit(new Command.SplitPartition(from, group, List.of()));
+    pass(Duration.ZERO);
+    index.submit(small("e", "newer"));
+    snapshot(partitions.get(group), first);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("b kept", "e newer");
+      assertThat(recovered.query(new Query.MeasureUse(bucket.id())))
+          .isEqualTo(new Query.Count(2, 2 * LENGTH));
+    }
+  }
+
+  @Test
+  void an_object_that_was_renamed_before_the_oldest_snapshot_has_only_its_new_name()
+      throws Exception {
+    var _ = putLarge("a", "large");
+    index.submit(small("i", "small"));
+    rename("a", "x");
+    rename("i", "y");
+    snapshot(third);
+    snapshot(first, second);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("x large", "y small");
     }
   }
 }
