@@ -323,10 +323,15 @@ public record IndexRecovery(
       while (next.isPresent()) {
         long number = next.get().number();
         var folder = work.resolve("partition-" + number);
-        times.put(next.get().from(), restoreNewest(inventory, reader, number, folder).takenAt());
+        var takenAt = restoreNewest(inventory, reader, number, folder).takenAt();
         folders.add(folder);
         try (var partition = RocksRowStore.open(folder, memory)) {
-          next = PartitionState.boundsOf(partition.live()).next();
+          var bounds = PartitionState.boundsOf(partition.live());
+          // The keys of a partition that has ended were written in the one before it since.
+          var before = times.isEmpty() ? first.takenAt() : times.lastEntry().getValue();
+          times.put(
+              next.get().from(), bounds.hasEnded() && before.isBefore(takenAt) ? before : takenAt);
+          next = bounds.next();
         }
       }
       if (!folders.isEmpty()) {

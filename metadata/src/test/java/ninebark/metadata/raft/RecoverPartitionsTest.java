@@ -502,4 +502,17 @@ class RecoverPartitionsTest {
       assertThat(objects(recovered)).containsExactly("x large", "y small");
     }
   }
+
+  @Test
+  void a_late_snapshot_of_a_merged_partition_hides_no_write_after_the_merge() throws Exception {
+    var group = PartitionState.boundsOf(second.rows).own().orElseThrow().group();
+    index.submit(new Command.EndPartition(group));
+    var _ = putLarge("i", "large");
+    pass(Duration.ofMinutes(9));
+    snapshot(second);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("i large");
+    }
+  }
 }
