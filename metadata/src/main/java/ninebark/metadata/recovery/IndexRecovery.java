@@ -269,7 +269,7 @@ public record IndexRecovery(
     var reader = new SnapshotReader(stripes);
     for (var manifest : manifests(inventory, 0)) {
       try {
-        return restore(inventory, reader, manifest);
+        return restore(inventory, reader, manifest, skipped);
       } catch (IOException unusable) {
         skipped.add(manifest.key() + ": " + unusable.getMessage());
         Folders.delete(work);
@@ -285,10 +285,14 @@ public record IndexRecovery(
   }
 
   private Restored restore(
-      ShardInventory inventory, SnapshotReader reader, CompleteContent manifest)
+      ShardInventory inventory,
+      SnapshotReader reader,
+      CompleteContent manifest,
+      List<String> skipped)
       throws IOException {
     var rows = work.resolve("rows");
-    var restored = mergePartitions(restore(reader, manifest, rows), inventory, reader, rows);
+    var restored =
+        mergePartitions(restore(reader, manifest, rows), inventory, reader, rows, skipped);
     RestoredIndex.create(
         buildFolder(), replicaMembership.replicaId(), replicaMembership.groupId(), rows, memory);
     return restored;
@@ -312,7 +316,11 @@ public record IndexRecovery(
    * partition. It can be split again.
    */
   private Restored mergePartitions(
-      Snapshot first, ShardInventory inventory, SnapshotReader reader, Path rows)
+      Snapshot first,
+      ShardInventory inventory,
+      SnapshotReader reader,
+      Path rows,
+      List<String> skipped)
       throws IOException {
     var times = new TreeMap<KeyPosition, Instant>();
     try (var merged = RocksRowStore.open(rows, memory)) {
@@ -323,7 +331,7 @@ public record IndexRecovery(
       while (next.isPresent()) {
         long number = next.get().number();
         var folder = work.resolve("partition-" + number);
-        var takenAt = restoreNewest(inventory, reader, number, folder).takenAt();
+        var takenAt = restoreNewest(inventory, reader, number, folder, skipped).takenAt();
         folders.add(folder);
         try (var partition = RocksRowStore.open(folder, memory)) {
           var bounds = PartitionState.boundsOf(partition.live());
@@ -357,18 +365,21 @@ public record IndexRecovery(
   }
 
   private Snapshot restoreNewest(
-      ShardInventory inventory, SnapshotReader reader, long partition, Path into)
+      ShardInventory inventory,
+      SnapshotReader reader,
+      long partition,
+      Path into,
+      List<String> skipped)
       throws IOException {
-    var failure = new IOException("partition " + partition + " has no readable snapshot");
     for (var manifest : manifests(inventory, partition)) {
       try {
         return restore(reader, manifest, into);
       } catch (IOException unusable) {
-        failure.addSuppressed(unusable);
+        skipped.add(manifest.key() + ": " + unusable.getMessage());
         Folders.delete(into);
       }
     }
-    throw failure;
+    throw new IOException("partition " + partition + " has no readable snapshot");
   }
 
   /** Counts the stripes that the index references and that cannot be read any more. */

@@ -50,6 +50,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.metadata.snapshot.SnapshotConfig;
+import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.storagenode.ClusterMap;
@@ -513,6 +514,24 @@ class RecoverPartitionsTest {
 
     try (var recovered = recover()) {
       assertThat(objects(recovered)).containsExactly("i large");
+    }
+  }
+
+  @Test
+  void a_recovery_names_the_unreadable_snapshot_of_any_partition() throws Exception {
+    index.submit(small("i", "small"));
+    snapshot(second);
+    var newest = "partitions/1/manifests/" + "9".repeat(15);
+    var owner = new StripeOwner(SnapshotNames.OWNER_BUCKET, newest, ++serial, 0);
+    try (var writer = stripes.write(owner, SCHEME)) {
+      writer.write(ByteBuffer.allocate(LENGTH));
+      writer.setRecoveryRecord(RecoveryRecord.of(new byte[1]));
+      var _ = writer.finish();
+    }
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("i small");
+      assertThat(result.skippedSnapshots()).singleElement().asString().startsWith(newest);
     }
   }
 }
