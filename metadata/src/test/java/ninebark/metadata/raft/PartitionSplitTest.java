@@ -17,9 +17,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
@@ -156,6 +159,42 @@ class PartitionSplitTest {
         }
       }
       check(load, () -> replicas.replicas().stream().map(RaftIndex::stateHashes).toList());
+      assertThat(replicas.panics).isEmpty();
+    }
+  }
+
+  @Test
+  void the_keys_that_stay_are_served_while_all_replicas_stand_still_at_any_step() throws Exception {
+    // The first step is the entry itself.
+    var steps = SPLIT.subList(1, SPLIT.size());
+    var replicasAndTest = new Phaser(4);
+    try (var replicas = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
+      replicas.splits =
+          step -> {
+            if (steps.contains(step)) {
+              replicasAndTest.arriveAndAwaitAdvance();
+              replicasAndTest.arriveAndAwaitAdvance();
+            }
+          };
+      replicas.startAll();
+      connect(replicas.group);
+      replicas.commonHash();
+      var client = clients.getLast();
+      try {
+        split(4);
+        for (var step : steps) {
+          replicasAndTest.awaitAdvanceInterruptibly(replicasAndTest.arrive(), 1, TimeUnit.MINUTES);
+          var key = RegisterLoad.key(0).value() + step;
+          client.submit(RaftIndexTest.put(bucket, key, "written"));
+          assertThat(client.query(new Query.HeadObject(bucket.id(), new ObjectKey(key))).hit())
+              .as(key)
+              .isPresent();
+          replicasAndTest.arriveAndAwaitAdvance();
+        }
+      } finally {
+        replicasAndTest.forceTermination();
+      }
+      client.submit(RaftIndexTest.put(bucket, RegisterLoad.key(4).value(), "moved"));
       assertThat(replicas.panics).isEmpty();
     }
   }

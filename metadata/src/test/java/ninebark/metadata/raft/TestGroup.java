@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,6 +31,9 @@ public final class TestGroup implements AutoCloseable {
   private final Map<String, RaftIndex> running = new LinkedHashMap<>();
   final List<Throwable> panics = new CopyOnWriteArrayList<>();
   final IndexGroup group;
+
+  /** Receives the steps of splits on the replicas that start from now on. */
+  Partitions.Observer splits = _ -> {};
 
   TestGroup(Path folder, int replicas, IndexLimits config) throws IOException {
     this.folder = folder;
@@ -66,7 +70,9 @@ public final class TestGroup implements AutoCloseable {
             features,
             InstantSource.system(),
             new SimpleMeterRegistry(),
-            panics::add);
+            panics::add,
+            splits,
+            Optional.empty());
     running.put(id, index);
     return index;
   }
