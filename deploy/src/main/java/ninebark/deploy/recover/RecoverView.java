@@ -62,7 +62,8 @@ public record RecoverView(boolean recovered, RecoveryResult result) {
 
           The index had %d partitions, and the time above is that of their oldest snapshot. An object that was
           renamed to another partition since has its old name, or both, unless that name was written again.
-          An object of up to 16 KiB that was copied and then deleted since may be MISSING under both names.
+          An object that was copied and then deleted since may be MISSING under both names, if it has up to
+          16 KiB or was copied in parts. Such parts are in an open upload: complete it, do not abort it.
           """
               .formatted(result.partitionCount()));
     }

@@ -22,7 +22,8 @@ public sealed interface GarbageRow {
   record OtherParts(long content) implements GarbageRow {}
 
   /**
-   * An object that was renamed to another partition, for a recovery. It references no stripes.
+   * An object that was renamed to another partition, for a recovery. Its stripes are not counted as
+   * references.
    *
    * @param version its row as VERSIONS would have it
    * @param content empty for parts, whose rows stay as garbage

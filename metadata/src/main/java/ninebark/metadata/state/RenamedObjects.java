@@ -113,14 +113,8 @@ public final class RenamedObjects {
       return;
     }
     var stack = new VersionStack(batch, bucket.get(), RowKeys.keyOf(at));
-    // With versioning, the rename has left a marker.
-    stack
-        .versions()
-        .newest()
-        .filter(newest -> newest instanceof StoredVersion.DeleteMarker)
-        .filter(marker -> marker.modifiedMillis() >= sinceMillis)
-        .ifPresent(stack::drop);
     var object = ObjectRow.decode(at, renamed.version().value());
+    markerOf(object, stack.versions()).ifPresent(stack::drop);
     if (stack.versions().newest().filter(newest -> newest.number() >= object.number()).isPresent()
         || stack.versions().find(object.version()).isPresent()) {
       return;
@@ -138,6 +132,22 @@ public final class RenamedObjects {
       }
       stack.putBack(object.withPlace(place.get()).withAnnotations(set));
     }
+  }
+
+  /**
+   * Returns the marker that a rename with versioning has left, unless the key has newer objects.
+   */
+  private static Optional<StoredVersion> markerOf(ObjectRow renamed, KeyVersions versions) {
+    return versions
+        .newest()
+        .filter(newest -> newest instanceof StoredVersion.DeleteMarker)
+        .filter(marker -> marker.number() > renamed.number())
+        .filter(
+            marker ->
+                versions
+                    .newestInVersions(marker.number())
+                    .filter(below -> below.number() > renamed.number())
+                    .isEmpty());
   }
 
   private static ObjectRow.Place store(Batch batch, Content content) {

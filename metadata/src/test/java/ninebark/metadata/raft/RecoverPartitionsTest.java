@@ -441,6 +441,21 @@ class RecoverPartitionsTest {
     }
   }
 
+  @Test
+  void a_later_object_with_the_old_name_stays_deleted() throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    index.submit(small("i", "renamed"));
+    snapshot(third);
+    rename("i", "x");
+    index.submit(small("i", "deleted"));
+    delete("i");
+    snapshot(first, second);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).isEmpty();
+    }
+  }
+
   /** Otherwise, deleting small objects would need more space, also on a full disk. */
   @Test
   void a_deletion_leaves_no_row_for_a_recovery() throws Exception {
