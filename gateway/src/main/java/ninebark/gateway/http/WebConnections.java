@@ -114,6 +114,9 @@ public final class WebConnections implements AutoCloseable {
       throws IOException, InterruptedException {
     var series = new Series(encode(first), response -> next.apply(response).map(this::encode));
     while (series.unanswered.isPresent()) {
+      if (loop.isShuttingDown()) {
+        throw new IOException("the connections were closed");
+      }
       var kept = takeUnused();
       var connection = kept.isPresent() ? kept.get() : connect();
       try {
@@ -244,6 +247,9 @@ public final class WebConnections implements AutoCloseable {
     /** Complete when this connection sends no more of the series. Used by the event loop. */
     private CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
 
+    /** True between a response and the next request of its series. Used by the event loop. */
+    private boolean isNextDue;
+
     /** The last status and its body. Written by the event loop before the response is complete. */
     private HttpResponse head;
 
@@ -309,6 +315,7 @@ public final class WebConnections implements AutoCloseable {
     private void begin(Series requests, CompletableFuture<Void> ended) {
       series = requests;
       end = ended;
+      isNextDue = false;
       if (channel.isActive()) {
         write();
       } else {
@@ -331,10 +338,20 @@ public final class WebConnections implements AutoCloseable {
         end.completeExceptionally(bug);
         return;
       }
-      if (series.unanswered.isPresent() && isKept() && !end.isDone()) {
-        write();
-      } else {
+      isNextDue = series.unanswered.isPresent() && isKept();
+      if (!isNextDue) {
         end.complete(null);
+      }
+    }
+
+    /**
+     * Writes only when all received bytes are decoded, so that none counts as the next response.
+     */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      if (isNextDue && !end.isDone()) {
+        isNextDue = false;
+        write();
       }
     }
 
@@ -347,8 +364,9 @@ public final class WebConnections implements AutoCloseable {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, HttpObject part) throws IOException {
-      if (end.isDone()) {
+      if (end.isDone() || isNextDue) {
         // No request is open. Otherwise, this would count as the response to the next one.
+        end.completeExceptionally(failure(new ClosedChannelException()));
         var _ = context.close();
         return;
       }

@@ -178,6 +178,30 @@ class WebConnectionsTest {
   }
 
   @Test
+  void a_surplus_response_does_not_count_for_the_next_request() throws Exception {
+    respond(ok(1) + ok(9), "", ok(2), "");
+    try (var client = open(Duration.ofSeconds(10))) {
+      assertThat(postEach(client, 2)).containsExactly("1", "2");
+    }
+  }
+
+  @Test
+  void a_series_ends_at_once_when_the_connections_are_closed() throws Exception {
+    respond("HTTP/1.0 200 OK\r\n\r\n", "", OK, "");
+    var client = open(Duration.ofSeconds(10));
+
+    assertThatThrownBy(
+            () ->
+                client.postEach(
+                    REQUEST,
+                    _ -> {
+                      client.close();
+                      return Optional.of(REQUEST);
+                    }))
+        .hasMessage("the connections were closed");
+  }
+
+  @Test
   void the_timeout_applies_to_each_response_of_a_series() throws Exception {
     pause = Duration.ofMillis(100);
     respond(Collections.nCopies(25, OK).toArray(String[]::new));
