@@ -168,6 +168,8 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
         changes.isChanged(Family.SYSTEM, RowKeys.SPLIT)
             && changes.get(Family.SYSTEM, RowKeys.SPLIT).isPresent();
     if (splits) {
+      // With the new range but without its copy, this server would accept an invitation instead.
+      store.awaitCopy();
       changes.put(
           Family.SYSTEM,
           RowKeys.SPLIT_POSITION,

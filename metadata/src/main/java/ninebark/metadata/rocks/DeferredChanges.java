@@ -20,7 +20,7 @@ import ninebark.metadata.state.Draft;
  * Invariant: a draft that readers can see is never changed.
  */
 final class DeferredChanges implements Rows {
-  /** More changes let the writer wait. Each write copies the references to all earlier ones. */
+  /** More changes make the writer wait. Each write copies the references to all earlier ones. */
   static final int MAX_ROWS = 50_000;
 
   private static final long MAX_BYTES = 16L << 20;

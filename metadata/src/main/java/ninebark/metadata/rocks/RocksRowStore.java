@@ -390,6 +390,11 @@ public final class RocksRowStore implements AutoCloseable {
         () -> task.run(this::link), changes -> store(changes, positionOf(changes).orElseThrow()));
   }
 
+  /** Returns when the last {@link #copyInBackground} has ended. */
+  public void awaitCopy() throws IOException {
+    live.awaitEnd();
+  }
+
   /** Sets the applied position, from which a new log continues. Threads: the one that writes. */
   public void resetPosition(AppliedPosition position) throws IOException {
     write(new Draft(live), position);
