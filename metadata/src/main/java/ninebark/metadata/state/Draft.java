@@ -98,11 +98,18 @@ public final class Draft implements Rows {
 
   @Override
   public Optional<Row> last(Family family, byte[] atMost, byte[] atLeast) {
-    var changed = changes.getOrDefault(family, UNCHANGED).subMap(atLeast, true, atMost, true);
-    if (changed.isEmpty()) {
-      return base.last(family, atMost, atLeast);
+    var inBase = base.last(family, atMost, atLeast);
+    var from = inBase.map(Row::key).orElse(atLeast);
+    var changed = changes.getOrDefault(family, UNCHANGED).subMap(from, true, atMost, true);
+    for (var change : changed.descendingMap().entrySet()) {
+      if (change.getValue().isPresent()) {
+        return Optional.of(new Row(change.getKey(), change.getValue().get()));
+      }
     }
-    // This case is rare and the range is short, so the merged rows are scanned.
+    if (inBase.isEmpty() || !changed.containsKey(from)) {
+      return inBase;
+    }
+    // That row is deleted. This case is rare, so the merged rows are scanned.
     Optional<Row> last = Optional.empty();
     try (var walk = scan(family, atLeast, RowKeys.justAfter(atMost))) {
       for (; walk.isValid(); walk.next()) {
