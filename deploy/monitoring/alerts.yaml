@@ -126,6 +126,15 @@ groups:
             fails. Run 'ninebark status', then start the replica again. 'ninebark index move' replaces one that will not
             return.
 
+      - alert: NinebarkIndexCommandFailed
+        expr: max by (job) (delta(ninebark_index_failed_commands{job=~"ninebark.*"}[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The index of {{ $labels.job }} failed to apply a command"
+          description: >-
+            The command had no effect, and its client got an error. No data is lost, but this is a bug in Ninebark.
+            Run 'ninebark diagnose', and report the bug with that file.
+
       - alert: NinebarkIndexSnapshotLate
         expr: >-
           time() - max by (job) (ninebark_index_snapshots_newest_timestamp_seconds{job=~"ninebark.*"} > 0) > 3600

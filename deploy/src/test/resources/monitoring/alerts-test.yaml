@@ -29,6 +29,8 @@ tests:
       - {series: 'ninebark_tls_certificate_expiry_timestamp_seconds{job="ninebark-good", instance="a", use="clients"}', values: "1296000x90"}
       - {series: 'ninebark_status_replica_online{job="ninebark-bad", replica="index-2"}', values: "0x90"}
       - {series: 'ninebark_status_replica_online{job="ninebark-good", replica="index-2"}', values: "1x90"}
+      - {series: 'ninebark_index_failed_commands{job="ninebark-bad", instance="a"}', values: "0x60 1x30"}
+      - {series: 'ninebark_index_failed_commands{job="ninebark-good", instance="a"}', values: "1x90"}
       - {series: 'ninebark_index_snapshots_newest_timestamp_seconds{job="ninebark-bad", instance="a"}', values: "600x90"}
       - {series: 'ninebark_index_snapshots_newest_timestamp_seconds{job="ninebark-good", instance="a"}', values: "600x90"}
       - {series: 'ninebark_index_snapshots_newest_timestamp_seconds{job="ninebark-good", instance="b"}', values: "600+60x90"}
@@ -62,6 +64,7 @@ tests:
           - {labels: '{alertname="NinebarkDiskFull", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkCertificateExpires", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkIndexReplicaOffline", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkIndexCommandFailed", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkIndexSnapshotLate", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkErrors", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkSlow", job="ninebark-bad"}', value: 1}

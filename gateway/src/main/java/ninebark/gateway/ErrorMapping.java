@@ -5,6 +5,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.record.LogText;
+import ninebark.metadata.CommandFailedException;
 import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.IndexFullException;
 import ninebark.storagenode.DiskFullException;
@@ -37,6 +38,7 @@ final class ErrorMapping {
   static S3Exception error(IOException failure) {
     return switch (failure) {
       case IndexBusyException busy -> S3Error.SLOW_DOWN.exception();
+      case CommandFailedException _ -> S3Error.INTERNAL_ERROR.exception();
       case DiskFullException full -> S3Error.INSUFFICIENT_STORAGE.exception();
       case IndexFullException full -> S3Error.INSUFFICIENT_STORAGE.exception();
       case UnwritableException unwritable ->

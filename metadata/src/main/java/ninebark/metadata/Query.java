@@ -501,6 +501,9 @@ public sealed interface Query<R> {
   /** Returns the clock that dates everything stored. */
   record ReadClock() implements Query<ClusterClock> {}
 
+  /** Returns the commands that the state machine of one partition failed to apply. */
+  record ReadFailedCommands() implements Query<FailedCommands> {}
+
   /** Returns the feature level that all replicas are known to support. */
   record ReadFeatureLevel() implements Query<Long> {}
 

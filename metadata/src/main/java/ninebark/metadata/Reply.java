@@ -37,6 +37,13 @@ public sealed interface Reply {
   record SettingsChanged() implements Reply {}
 
   /**
+   * The state machine threw an unexpected exception, and the command had no effect. The reply has
+   * no cause, because replies are stored, and two builds may fail with different exceptions.
+   * Callers of {@link Index} get a {@link CommandFailedException}.
+   */
+  record Failed() implements Reply {}
+
+  /**
    * @param isFinished true if no row of another partition is left
    */
   record TrimPartition(boolean isFinished) implements Reply {}

@@ -112,7 +112,8 @@ public class IndexBenchmark {
                 SUBMITTER, sequence, sequence - 1, 1_790_000_000_000L + sequence),
             commands);
     var outcome = IndexStateMachine.evaluate(EntryFormat.decode(entry), rows().live());
-    if (!(outcome instanceof IndexStateMachine.Outcome.Evaluated(var replies, var changes))) {
+    if (!(outcome
+        instanceof IndexStateMachine.Outcome.Evaluated(var replies, var changes, var _))) {
       throw new IllegalStateException("a new entry was treated as a duplicate");
     }
     position++;

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
@@ -117,7 +118,7 @@ final class ReplicatedLog {
       while (applied < committed() && count-- > 0) {
         applied++;
         var evaluated = entries.get((int) (applied - firstIndex)).evaluate(rows);
-        if (evaluated instanceof IndexStateMachine.Outcome.Evaluated(var _, var changes)) {
+        if (evaluated instanceof IndexStateMachine.Outcome.Evaluated(var _, var changes, var _)) {
           rows.write(changes);
           responses.clear();
           if (changes.isChanged(Family.SYSTEM, RowKeys.SPLIT)) {
@@ -190,12 +191,12 @@ final class ReplicatedLog {
   }
 
   private static IndexStateMachine.Outcome evaluate(byte[] entry, MemoryRows rows) {
-    return IndexStateMachine.evaluate(EntryFormat.decode(entry), rows);
+    return MemoryIndex.evaluateStrictly(EntryFormat.decode(entry), rows);
   }
 
   private static EntryOutcome outcome(IndexStateMachine.Outcome evaluated) {
     return switch (evaluated) {
-      case IndexStateMachine.Outcome.Evaluated(var replies, var _) ->
+      case IndexStateMachine.Outcome.Evaluated(var replies, var _, var _) ->
           new EntryOutcome.Replies(replies, 0, 0);
       case IndexStateMachine.Outcome.RepliesExpired() -> new EntryOutcome.RepliesExpired();
     };

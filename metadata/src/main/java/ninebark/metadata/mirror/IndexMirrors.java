@@ -497,8 +497,8 @@ public final class IndexMirrors implements AutoCloseable {
     var changes =
         bytes.length > 0
                 && IndexStateMachine.evaluate(EntryFormat.decode(bytes), store.live())
-                    instanceof IndexStateMachine.Outcome.Evaluated(var _, var evaluated)
-            ? evaluated
+                    instanceof IndexStateMachine.Outcome.Evaluated evaluated
+            ? evaluated.changes()
             : new Draft(store.live());
     store.write(changes, position);
   }

@@ -20,6 +20,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import ninebark.metadata.Command;
+import ninebark.metadata.CommandFailedException;
 import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.Reply;
 import ninebark.metadata.folder.IndexFolder;
@@ -224,6 +225,11 @@ final class CommandBatcher implements AutoCloseable {
     sendQueued();
     var replies = call.await();
     call.trace(start);
+    for (var reply : replies) {
+      if (reply instanceof Reply.Failed) {
+        throw new CommandFailedException();
+      }
+    }
     return replies;
   }
 

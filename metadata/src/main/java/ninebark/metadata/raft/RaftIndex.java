@@ -75,6 +75,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private final FeatureLevelGate featureGate;
 
   private final FreeSpaceGuard freeSpace;
+  private final DivergenceCheck divergence;
   private final IndexMetrics metrics;
   private final InstantSource clock;
 
@@ -122,6 +123,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     this.freeSpace =
         new FreeSpaceGuard(
             Optional.of(folder.log()), members.filter(_ -> first.isEmpty()), this::shrink);
+    this.divergence = new DivergenceCheck(this, rows);
     this.clock = clock;
     this.metrics = new IndexMetrics(registry);
     this.queryBatcher = leaderClient.map(link -> new QueryBatcher(link, metrics));
@@ -138,6 +140,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         "Number of the last Raft entry that is stored in tables",
         this,
         i -> i.rows.flushed().index());
+    metrics.gauge(
+        "failed.commands",
+        "Commands that had no effect because of a bug, in the partitions of this replica",
+        this,
+        RaftIndex::failedCount);
     metrics.gauge("leader", "1 if this replica leads", this, i -> i.isLeader() ? 1 : 0);
   }
 
@@ -292,6 +299,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
           stateMachine.setOnApplied(replica::snapshotIfDue);
           index.featureGate.start();
           index.freeSpace.start();
+          index.divergence.start();
           if (partitions.isPresent() && first.isEmpty()) {
             IndexServer.Starter starter =
                 (place, membership, again) ->
@@ -721,7 +729,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public boolean hasFoundDamage() {
-    return rows.hasFoundDamage();
+    return rows.hasFoundDamage() || divergence.hasDiverged();
+  }
+
+  private long failedCount() {
+    var others = partitions.map(Partitions::running).orElse(List.of());
+    return divergence.failedCount()
+        + others.stream().mapToLong(other -> other.divergence.failedCount()).sum();
   }
 
   @Override
@@ -729,6 +743,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     var damage = new ArrayList<String>();
     long bytes = LogInspector.scrub(folder.segments(), rows.applied(), damage);
     bytes += rows.inspect(damage);
+    if (divergence.hasDiverged()) {
+      damage.add(
+          "index replica %s: other commands failed than on the leader, which may run another build"
+              .formatted(folder.replica()));
+    }
     return new Inspection(bytes, damage);
   }
 
@@ -756,6 +775,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       closed = true;
     }
     featureGate.close();
+    divergence.close();
     rows.stopShrinking();
     freeSpace.close();
     batcher.close();

@@ -32,15 +32,18 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies committed entries with the {@link IndexStateMachine} and writes the changed rows. A
  * snapshot consists of the flushed rows, and in a group also of a checkpoint for other replicas.
  *
- * <p>Threads: Ratis' one updater thread applies entries and takes snapshots. Invariant: an entry
- * that cannot be applied is never skipped; the process ends.
+ * <p>Threads: Ratis' one updater thread applies entries and takes snapshots. Invariant: an entry is
+ * never skipped. If the disk or the memory fails, or rows are damaged, the process ends.
  */
 final class RatisStateMachine extends BaseStateMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
   private static final ByteString MIRRORED = ByteString.copyFromUtf8("m");
 
   private final ReplicaRows rows;
@@ -179,7 +182,8 @@ final class RatisStateMachine extends BaseStateMachine {
       var before = rows.bounds();
       var outcome =
           switch (IndexStateMachine.evaluate(decoded, store.live())) {
-            case IndexStateMachine.Outcome.Evaluated(var replies, var changes) -> {
+            case IndexStateMachine.Outcome.Evaluated(var replies, var changes, var failures) -> {
+              failures.forEach(failure -> log(failure, position));
               if (rows.write(changes, position)) {
                 var _ = partitions.orElseThrow().create(store).exceptionally(this::cannotSplit);
               } else if (rows.bounds().hasEnded() != before.hasEnded()
@@ -204,6 +208,15 @@ final class RatisStateMachine extends BaseStateMachine {
       panic.accept(failure);
       throw failure;
     }
+  }
+
+  private static void log(IndexStateMachine.Failure failure, AppliedPosition position) {
+    LOG.error(
+        "index: {} of entry {} failed and had no effect. This is a bug in Ninebark; please report"
+            + " it with the file of 'ninebark diagnose'",
+        failure.step(),
+        position.index(),
+        failure.cause());
   }
 
   private Void cannotSplit(Throwable cause) {

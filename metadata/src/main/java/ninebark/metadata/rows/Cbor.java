@@ -24,7 +24,8 @@ final class Cbor {
 
   static void expect(JsonParser parser, JsonToken token) {
     if (parser.currentToken() != token) {
-      throw new DamagedRowException("CBOR: expected " + token + ", found " + parser.currentToken());
+      throw DamagedRowException.malformed(
+          "CBOR: expected " + token + ", found " + parser.currentToken());
     }
   }
 
@@ -51,17 +52,17 @@ final class Cbor {
   static boolean nextBoolean(JsonParser parser) {
     var token = parser.nextToken();
     if (token != JsonToken.VALUE_TRUE && token != JsonToken.VALUE_FALSE) {
-      throw new DamagedRowException("CBOR: expected true or false, found " + token);
+      throw DamagedRowException.malformed("CBOR: expected true or false, found " + token);
     }
     return token == JsonToken.VALUE_TRUE;
   }
 
   /** Reports a field that this version never writes. Ignoring it could drop an object lock. */
   static DamagedRowException unknown(String what, String field) {
-    return new DamagedRowException("unknown field '" + field + "' in " + what);
+    return DamagedRowException.malformed("unknown field '" + field + "' in " + what);
   }
 
   static DamagedRowException missing(String what) {
-    return new DamagedRowException("missing field in " + what);
+    return DamagedRowException.malformed("missing field in " + what);
   }
 }

@@ -12,6 +12,7 @@ import java.io.IOException;
  *                               serial, deleted buckets with uploads; clock before and after its last
  *                               jump ahead, time when a jump was corrected; newest partition
  *   SYSTEM "split-position"     term and index of the entry that split this partition last
+ *   SYSTEM "failed"             number of commands that failed with an exception, their checksum
  *   SYSTEM "lease"              high and low half of the holder's id, expiry
  *   SYSTEM "level"              feature level that all replicas support
  *   SYSTEM "S" submitter        watermark, time of the last batch

@@ -27,7 +27,8 @@ public record PackedRows(List<OfFamily> families) {
     try {
       return CODEC.decode(bytes);
     } catch (IOException e) {
-      throw new DamagedRowException("rows of a partition: cannot be decoded, " + e.getMessage());
+      throw DamagedRowException.malformed(
+          "rows of a partition: cannot be decoded, " + e.getMessage());
     }
   }
 }

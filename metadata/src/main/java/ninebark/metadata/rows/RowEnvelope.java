@@ -62,7 +62,10 @@ final class RowEnvelope {
     try {
       return content.read(new RecordReader(value, HEAD, sealed - HEAD));
     } catch (IOException e) {
-      throw DamagedRowException.of(what, key, key.length, "cannot be decoded, " + e.getMessage());
+      throw DamagedRowException.malformed(
+          DamagedRowException.describe(what, key, key.length)
+              + "cannot be decoded, "
+              + e.getMessage());
     }
   }
 

@@ -27,6 +27,7 @@ import ninebark.storagenode.StripeId;
  * family     key
  * SYSTEM     "applied" | "format"                           written by the row store, not by commands
  *            "state" | "map" | "lease" | "level"
+ *            "failed"                                       commands that failed with an exception
  *            "partition"                                    range of this partition
  *            "split" | "split-position"                     range of the one last split from it, and when
  *            "R" submitter(16) sequence(8)                  replies of one batch
@@ -80,6 +81,7 @@ public final class RowKeys {
   public static final byte[] APPLIED = ascii("applied");
   public static final byte[] FORMAT = ascii("format");
   public static final byte[] STATE = ascii("state");
+  public static final byte[] FAILED = ascii("failed");
   public static final byte[] LEASE = ascii("lease");
   public static final byte[] LEVEL = ascii("level");
   public static final byte[] MAP = ascii("map");

@@ -77,10 +77,7 @@ final class Batch {
 
   /** Takes over the changes of an attempt, which must be the latest one. */
   void accept(Batch attempt) {
-    attempt.draft.forEach(
-        (family, key, value) ->
-            value.ifPresentOrElse(
-                row -> draft.put(family, key, row), () -> draft.delete(family, key)));
+    draft.add(attempt.draft);
     state = attempt.state;
     counters.putAll(attempt.counters);
     accounts.putAll(attempt.accounts);
@@ -154,6 +151,10 @@ final class Batch {
 
   long clock() {
     return state.clock().millis();
+  }
+
+  boolean hasClockJumpedRecently() {
+    return state.clock().hasJumpedRecently();
   }
 
   Instant now() {

@@ -37,9 +37,14 @@ public final class Draft implements Rows {
   /** Returns a copy of this draft that also has the changes of a later one. */
   public Draft plus(Draft later) {
     var sum = new Draft(base);
-    changes.forEach((family, changed) -> sum.changes.put(family, new TreeMap<>(changed)));
-    later.changes.forEach((family, changed) -> sum.of(family).putAll(changed));
+    sum.add(this);
+    sum.add(later);
     return sum;
+  }
+
+  /** Takes over the changes of a later draft. */
+  void add(Draft later) {
+    later.changes.forEach((family, changed) -> of(family).putAll(changed));
   }
 
   /** Returns another state with these changes on top. */

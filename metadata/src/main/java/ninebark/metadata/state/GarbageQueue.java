@@ -379,7 +379,8 @@ final class GarbageQueue {
             .filter(owner -> owner.number == number)
             .findFirst()
             .orElseThrow(
-                () -> new DamagedRowException("row of parts: has the unknown owner " + number));
+                () ->
+                    DamagedRowException.malformed("row of parts: has the unknown owner " + number));
       }
     }
 

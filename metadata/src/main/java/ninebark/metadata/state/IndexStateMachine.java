@@ -1,11 +1,15 @@
 package ninebark.metadata.state;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import ninebark.metadata.Command;
+import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Reply;
 import ninebark.metadata.rows.CommandFormat;
+import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.EntryFormat.Entry;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.metadata.rows.Family;
@@ -18,68 +22,179 @@ import ninebark.metadata.rows.Rows;
  * The replicated state machine: a pure function from a log entry and the rows before it to replies
  * and changed rows.
  *
- * <p>A batch that arrives twice, because its submitter did not receive the replies, changes nothing
- * and returns the first replies. They are kept until the submitter acknowledges them, or has been
- * inactive for {@link #SUBMITTER_TIMEOUT_MILLIS} of the cluster's time.
+ * <p>Entries are idempotent. A batch that arrives twice, because its submitter did not receive the
+ * replies, changes nothing and returns the first replies. They are kept until the submitter
+ * acknowledges them, or has been inactive for {@link #SUBMITTER_TIMEOUT_MILLIS} of the cluster's
+ * time.
+ *
+ * <p>Invariant: no command stops the state machine. One that throws has no effect and gets {@link
+ * Reply.Failed}; the others of its entry are applied.
  */
 public final class IndexStateMachine {
   private static final long SUBMITTER_TIMEOUT_MILLIS = 3_600_000;
 
-  private IndexStateMachine() {}
+  private final Entry entry;
+  private final Envelope envelope;
+  private final byte[] repliesKey;
+
+  /** The last batch whose replies the submitter had acknowledged; empty for a new submitter. */
+  private final Optional<Long> acknowledged;
+
+  private IndexStateMachine(Entry entry, Rows before) {
+    this.entry = entry;
+    envelope = entry.envelope();
+    repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());
+    var key = RowKeys.submitter(envelope.submitter());
+    acknowledged = before.get(Family.SYSTEM, key).map(row -> NumbersRow.decode(key, row, 2)[0]);
+  }
 
   /** Result of applying one log entry. */
   public sealed interface Outcome {
     /**
      * @param replies one for each command
      * @param changes to be written in one batch; empty for a repeated entry
+     * @param failures for the log; they are no part of the replicated state
      */
-    record Evaluated(List<Reply> replies, Draft changes) implements Outcome {}
+    record Evaluated(List<Reply> replies, Draft changes, List<Failure> failures)
+        implements Outcome {}
 
     /** The entry was applied before, and its replies are no longer kept. */
     record RepliesExpired() implements Outcome {}
   }
 
+  /**
+   * An unexpected exception.
+   *
+   * @param step name of the command, or of other work that an entry does
+   */
+  public record Failure(String step, RuntimeException cause) {}
+
+  /**
+   * @throws RuntimeException only if rows cannot be read or are damaged. Other replicas may have no
+   *     such fault, so this one must stop.
+   */
   public static Outcome evaluate(Entry entry, Rows before) {
-    var envelope = entry.envelope();
-    var draft = new Draft(before);
-    var submitterKey = RowKeys.submitter(envelope.submitter());
-    var known =
-        draft
-            .get(Family.SYSTEM, submitterKey)
-            .map(value -> NumbersRow.decode(submitterKey, value, 2));
-    long acknowledged = known.map(numbers -> numbers[0]).orElse(0L);
-    if (envelope.sequence() <= acknowledged) {
+    return new IndexStateMachine(entry, before).evaluate(before);
+  }
+
+  private Outcome evaluate(Rows before) {
+    if (envelope.sequence() <= acknowledged.orElse(0L)) {
       return new Outcome.RepliesExpired();
     }
-    var repliesKey = RowKeys.replies(envelope.submitter(), envelope.sequence());
-    var earlierReplies = draft.get(Family.SYSTEM, repliesKey);
+    var earlierReplies = before.get(Family.SYSTEM, repliesKey);
     if (earlierReplies.isPresent()) {
       return new Outcome.Evaluated(
-          RepliesRow.decode(repliesKey, earlierReplies.get()), new Draft(before));
+          RepliesRow.decode(repliesKey, earlierReplies.get()), new Draft(before), List.of());
     }
-    var batch = new Batch(draft, envelope.timeMillis());
-    // After a jump of the clock, all seem inactive.
-    if (known.isEmpty()
-        && !IndexState.of(before).clock().advancedTo(envelope.timeMillis()).hasJumpedRecently()) {
-      removeInactiveSubmitters(batch);
+    try {
+      return applyTogether(before);
+    } catch (RuntimeException failure) {
+      rethrowMachineFault(failure);
+      return applySeparately(before);
     }
+  }
+
+  /** Applies all commands in one batch, which writes the rows that they share only once. */
+  private Outcome applyTogether(Rows before) {
+    var batch = new Batch(new Draft(before), envelope.timeMillis());
+    var replies = apply(entry.commands(), batch);
+    cleanUp(batch);
+    return finish(batch, replies, List.of());
+  }
+
+  /** Applies each command in a batch of its own, and discards the batches that fail. */
+  private Outcome applySeparately(Rows before) {
+    var draft = new Draft(before);
+    var failures = new ArrayList<Failure>();
+    var replies = new ArrayList<Reply>();
+    for (var command : entry.commands()) {
+      Function<Batch, Reply> step =
+          batch -> {
+            var reply = apply(List.of(command), batch);
+            // A reply that cannot be stored fails its command, not the entry.
+            var _ = RepliesRow.encode(repliesKey, reply);
+            return reply.getFirst();
+          };
+      replies.add(attempt(nameOf(command), step, replies.size(), draft, failures));
+    }
+    Function<Batch, Reply> cleanUp =
+        batch -> {
+          cleanUp(batch);
+          return new Reply.Done();
+        };
+    var _ = attempt("clean-up", cleanUp, replies.size(), draft, failures);
+    return finish(new Batch(draft, envelope.timeMillis()), replies, failures);
+  }
+
+  /** Adds either all changes of a step to the draft, or only the record of its failure. */
+  private Reply attempt(
+      String name, Function<Batch, Reply> step, int position, Draft draft, List<Failure> failures) {
+    try {
+      var batch = new Batch(new Draft(draft), envelope.timeMillis());
+      var reply = step.apply(batch);
+      batch.saveState();
+      draft.add(batch.rows());
+      return reply;
+    } catch (RuntimeException failure) {
+      rethrowMachineFault(failure);
+      failures.add(new Failure(name, failure));
+      var failed = failedCommandsOf(draft);
+      long checksum = failed.checksum();
+      for (long part :
+          new long[] {
+            envelope.submitter().getLeastSignificantBits(), envelope.sequence(), position
+          }) {
+        checksum = checksum * 1_000_003 + part;
+      }
+      draft.put(
+          Family.SYSTEM,
+          RowKeys.FAILED,
+          NumbersRow.encode(RowKeys.FAILED, failed.count() + 1, checksum));
+      return new Reply.Failed();
+    }
+  }
+
+  private static void rethrowMachineFault(RuntimeException failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof IOException
+          || (cause instanceof DamagedRowException damage && !damage.isReplicated())
+          || cause instanceof VirtualMachineError) {
+        throw failure;
+      }
+    }
+  }
+
+  static FailedCommands failedCommandsOf(Rows rows) {
+    return rows.get(Family.SYSTEM, RowKeys.FAILED)
+        .map(row -> NumbersRow.decode(RowKeys.FAILED, row, 2))
+        .map(numbers -> new FailedCommands(numbers[0], numbers[1]))
+        .orElse(FailedCommands.NONE);
+  }
+
+  /** Returns the kind of a command without its values, which may be secret. */
+  private static String nameOf(Command<?> command) {
+    return switch (command) {
+      case Command.Root<?> _, Command.Keyspace<?> _ -> command.getClass().getSimpleName();
+      case Command.Requested requested -> nameOf(requested.command());
+      case Command.Transferred transferred -> nameOf(transferred.command());
+      case Command.InPartition(long _, var bytes) -> nameOf(CommandFormat.decode(bytes));
+    };
+  }
+
+  private static List<Reply> apply(List<? extends Command<?>> commands, Batch batch) {
     var root = new RootState(batch);
     var keyspace = new KeyspaceState(batch);
-    var replies = new ArrayList<Reply>(entry.commands().size());
-    for (var command : entry.commands()) {
+    var replies = new ArrayList<Reply>(commands.size());
+    for (var command : commands) {
       replies.add(
           batch.bounds().hasEnded() && !(command instanceof Command.EndPartition)
               ? new Reply.Moved(batch.bounds().referral())
-              : evaluate(command, root, keyspace));
+              : apply(command, root, keyspace));
     }
-    root.abortUploadsOfDeletedBuckets();
-    draft.put(Family.SYSTEM, repliesKey, RepliesRow.encode(repliesKey, replies));
-    saveSubmitter(batch, envelope, acknowledged);
-    batch.saveState();
-    return new Outcome.Evaluated(replies, draft);
+    return replies;
   }
 
-  private static Reply evaluate(Command<?> command, RootState root, KeyspaceState keyspace) {
+  private static Reply apply(Command<?> command, RootState root, KeyspaceState keyspace) {
     return switch (command) {
       case Command.Root<?> r -> root.evaluate(r);
       case Command.Keyspace<?> k -> keyspace.evaluate(k, Optional.empty());
@@ -90,18 +205,31 @@ public final class IndexStateMachine {
       case Command.Transferred transferred -> keyspace.evaluateTransferred(transferred);
       case Command.InPartition(long epoch, var bytes) -> {
         var inner = CommandFormat.decode(bytes);
-        yield keyspace.outdated(inner, epoch).orElseGet(() -> evaluate(inner, root, keyspace));
+        yield keyspace.outdated(inner, epoch).orElseGet(() -> apply(inner, root, keyspace));
       }
     };
   }
 
-  private static void saveSubmitter(Batch batch, Envelope envelope, long acknowledged) {
-    long watermark = Math.clamp(envelope.watermark(), acknowledged, envelope.sequence() - 1);
-    for (long sequence = acknowledged + 1; sequence <= watermark; sequence++) {
-      batch.rows().delete(Family.SYSTEM, RowKeys.replies(envelope.submitter(), sequence));
+  private void cleanUp(Batch batch) {
+    // After a jump of the clock, all submitters seem inactive.
+    if (acknowledged.isEmpty() && !batch.hasClockJumpedRecently()) {
+      removeInactiveSubmitters(batch);
+    }
+    new RootState(batch).abortUploadsOfDeletedBuckets();
+  }
+
+  private Outcome finish(Batch batch, List<Reply> replies, List<Failure> failures) {
+    var rows = batch.rows();
+    rows.put(Family.SYSTEM, repliesKey, RepliesRow.encode(repliesKey, replies));
+    long before = acknowledged.orElse(0L);
+    long watermark = Math.clamp(envelope.watermark(), before, envelope.sequence() - 1);
+    for (long sequence = before + 1; sequence <= watermark; sequence++) {
+      rows.delete(Family.SYSTEM, RowKeys.replies(envelope.submitter(), sequence));
     }
     var key = RowKeys.submitter(envelope.submitter());
-    batch.rows().put(Family.SYSTEM, key, NumbersRow.encode(key, watermark, batch.clock()));
+    rows.put(Family.SYSTEM, key, NumbersRow.encode(key, watermark, batch.clock()));
+    batch.saveState();
+    return new Outcome.Evaluated(replies, rows, failures);
   }
 
   /** Deletes the saved replies of submitters whose processes have ended. */

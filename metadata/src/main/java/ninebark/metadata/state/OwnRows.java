@@ -34,7 +34,9 @@ public final class OwnRows implements Rows {
 
   /** Returns true if a partition that has ended still executes the query. */
   public static boolean isForEnded(Query<?> query) {
-    return query instanceof Query.ReadEndedPartition || query instanceof Query.ReadFeatureLevel;
+    return query instanceof Query.ReadEndedPartition
+        || query instanceof Query.ReadFeatureLevel
+        || query instanceof Query.ReadFailedCommands;
   }
 
   /** Returns the first row key of a partition in the families that are sorted by key. */

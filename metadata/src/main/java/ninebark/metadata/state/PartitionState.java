@@ -245,6 +245,7 @@ public final class PartitionState {
         Family.SYSTEM, RowKeys.PARTITION, RecordRow.PARTITION.encode(RowKeys.PARTITION, bounds));
     copy.delete(Family.SYSTEM, RowKeys.SPLIT);
     copy.delete(Family.SYSTEM, RowKeys.SPLIT_POSITION);
+    copy.delete(Family.SYSTEM, RowKeys.FAILED);
     // They send their entries to the group that was split.
     for (var submitter : copy.all(Family.SYSTEM, RowKeys.submitters())) {
       copy.delete(Family.SYSTEM, submitter.key());

@@ -68,6 +68,7 @@ public record QueryEvaluator(Rows rows) {
           Query.CountGarbage _,
           Query.ReadGcWatermark _,
           Query.ReadClock _,
+          Query.ReadFailedCommands _,
           Query.ReadFeatureLevel _ ->
           true;
       default -> false;
@@ -183,6 +184,7 @@ public record QueryEvaluator(Rows rows) {
           throw new IllegalArgumentException(
               query + ": must be handled by the replica, not by its rows");
       case Query.ReadClock clock -> IndexState.of(rows).clock();
+      case Query.ReadFailedCommands _ -> IndexStateMachine.failedCommandsOf(rows);
       case Query.ReadFeatureLevel level -> RootState.featureLevelOf(rows);
       case Query.ReadReplicaFeatureLevel _, Query.ReadReplicaFreeSpace _, Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(

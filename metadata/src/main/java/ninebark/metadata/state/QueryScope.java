@@ -46,6 +46,7 @@ public sealed interface QueryScope {
           Query.MeasurePartition _,
           Query.FindMiddle _,
           Query.ReadClock _,
+          Query.ReadFailedCommands _,
           Query.ReadFeatureLevel _,
           Query.ReadReplicaFeatureLevel _,
           Query.ReadReplicaFreeSpace _,

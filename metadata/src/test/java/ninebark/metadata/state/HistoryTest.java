@@ -49,6 +49,7 @@ import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
@@ -478,7 +479,7 @@ class HistoryTest {
   private record LockedVersion(BucketId bucket, ObjectKey key, VersionId version) {}
 
   private static Outcome.Evaluated evaluated(Entry entry, Rows rows) {
-    return (Outcome.Evaluated) IndexStateMachine.evaluate(entry, rows);
+    return (Outcome.Evaluated) MemoryIndex.evaluateStrictly(entry, rows);
   }
 
   /** Rows on a disk, with the log that restores them after a crash. */

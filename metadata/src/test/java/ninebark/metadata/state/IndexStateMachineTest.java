@@ -24,6 +24,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SettingsEpochs;
 import ninebark.metadata.UploadId;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.EntryFormat.Entry;
 import ninebark.metadata.rows.EntryFormat.Envelope;
@@ -47,8 +48,8 @@ class IndexStateMachineTest {
   private long serial;
 
   private Outcome evaluate(Envelope envelope, Command<?>... commands) {
-    var outcome = IndexStateMachine.evaluate(new Entry(envelope, List.of(commands)), rows);
-    if (outcome instanceof Outcome.Evaluated(var replies, var changes)) {
+    var outcome = MemoryIndex.evaluateStrictly(new Entry(envelope, List.of(commands)), rows);
+    if (outcome instanceof Outcome.Evaluated(var _, var changes, var _)) {
       rows.write(changes);
     }
     return outcome;

@@ -31,6 +31,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
@@ -79,7 +80,7 @@ class VersionCostTest {
                 new Envelope(SUBMITTER, ++sequence, sequence - 1, 1_000 + sequence), encoded));
     var counted = new CountedRows(rows);
     var evaluated =
-        (IndexStateMachine.Outcome.Evaluated) IndexStateMachine.evaluate(entry, counted);
+        (IndexStateMachine.Outcome.Evaluated) MemoryIndex.evaluateStrictly(entry, counted);
     var written = new AtomicLong();
     evaluated.changes().forEach((family, key, value) -> written.incrementAndGet());
     rows.write(evaluated.changes());
