@@ -28,6 +28,9 @@ public final class HttpDates {
   /** Years of two digits are from this one on. */
   private static final int FIRST_SHORT_YEAR = 1980;
 
+  private static final Instant FIRST = Instant.parse("0000-01-01T00:00:00Z");
+  private static final Instant END = Instant.parse("+10000-01-01T00:00:00Z");
+
   private static final Pattern OTHER_NAMES_OF_GMT = Pattern.compile(" (?:UTC|UT|Z)$");
 
   /** The three formats of RFC 9110 5.6.7, and ISO 8601, which S3 accepts, too. */
@@ -120,20 +123,30 @@ public final class HttpDates {
     }
   }
 
-  /** Parses an ISO 8601 date. */
+  /**
+   * Returns true if the year has four digits, as in all of S3's formats. Java's parsers accept nine
+   * digits, which overflow the milliseconds of the index.
+   */
+  public static boolean isInRange(Instant time) {
+    return !time.isBefore(FIRST) && time.isBefore(END);
+  }
+
+  /** Parses an ISO 8601 date; empty if it is malformed or not {@linkplain #isInRange in range}. */
   public static Optional<Instant> parseXml(String text) {
     try {
-      return Optional.of(DateTimeFormatter.ISO_OFFSET_DATE_TIME.parse(text.strip(), Instant::from));
+      return Optional.of(DateTimeFormatter.ISO_OFFSET_DATE_TIME.parse(text.strip(), Instant::from))
+          .filter(HttpDates::isInRange);
     } catch (DateTimeException notADate) {
       return Optional.empty();
     }
   }
 
+  /** Parses the date of a header; empty if it is malformed or out of range. */
   public static Optional<Instant> parse(String text) {
     var date = OTHER_NAMES_OF_GMT.matcher(text.strip()).replaceFirst(" GMT");
     for (var format : ACCEPTED) {
       try {
-        return Optional.of(format.parse(date, Instant::from));
+        return Optional.of(format.parse(date, Instant::from)).filter(HttpDates::isInRange);
       } catch (DateTimeException other) {
         // tries the next format
       }

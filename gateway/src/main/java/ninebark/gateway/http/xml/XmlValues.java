@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
+import ninebark.gateway.http.message.HttpDates;
 
 /** Parses values in documents; the results are empty for invalid texts. Pure. */
 public final class XmlValues {
@@ -42,7 +43,10 @@ public final class XmlValues {
 
   /** Parses an ISO 8601 date. A date without time is midnight, and a time without zone is UTC. */
   public static Optional<Instant> moment(String text) {
-    var iso = text.strip();
+    return anyMoment(text.strip()).filter(HttpDates::isInRange);
+  }
+
+  private static Optional<Instant> anyMoment(String iso) {
     try {
       if (iso.indexOf('T') < 0) {
         return Optional.of(LocalDate.parse(iso).atStartOfDay(ZoneOffset.UTC).toInstant());

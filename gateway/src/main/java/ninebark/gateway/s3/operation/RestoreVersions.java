@@ -2,8 +2,8 @@ package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -129,11 +129,10 @@ record RestoreVersions(Backend backend) implements Operation {
 
   private static Instant moment(XmlElement document) {
     var text = document.required("Moment");
-    try {
-      return Instant.ofEpochMilli(Instant.parse(text).toEpochMilli());
-    } catch (DateTimeException | ArithmeticException malformed) {
-      throw S3Error.invalidArgument("The moment must be in ISO 8601 format", "Moment", text);
-    }
+    return HttpDates.parseXml(text)
+        .orElseThrow(
+            () -> S3Error.invalidArgument("The moment must be in ISO 8601 format", "Moment", text))
+        .truncatedTo(ChronoUnit.MILLIS);
   }
 
   private static boolean flag(XmlElement document, String name) {

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.s3.destination.Destinations;
@@ -48,6 +49,13 @@ public record SharedSettings(Index index, Destinations destinations) {
    */
   public record Setting(Instant changed, Optional<String> text) {
     private static final Setting NONE = new Setting(Instant.EPOCH, Optional.empty());
+
+    public Setting {
+      if (!HttpDates.isInRange(changed)) {
+        throw new IllegalArgumentException(
+            "time of a setting: found " + changed + ", expected a year of four digits");
+      }
+    }
   }
 
   /**

@@ -1,9 +1,7 @@
 package ninebark.gateway.services.minio;
 
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +15,7 @@ import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.access.policy.MinioPolicy;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
 import tools.jackson.databind.JsonNode;
@@ -31,7 +30,7 @@ final class AccessKeyEndpoints {
   private static final String NEVER = "1970-01-01T00:00:00Z";
 
   /** Clients send the year 1970 or the year 1 for "never". */
-  private static final Instant EARLIEST_EXPIRATION = Instant.parse("1971-01-01T00:00:00Z");
+  static final Instant EARLIEST_EXPIRATION = Instant.parse("1971-01-01T00:00:00Z");
 
   private static final Set<String> UNPRIVILEGED_CHANGES =
       Set.of("newStatus", "newName", "newDescription");
@@ -99,14 +98,11 @@ final class AccessKeyEndpoints {
 
   private static Optional<Instant> expiration(JsonNode given) {
     var text = given.asString("");
-    try {
-      return text.isEmpty()
-          ? Optional.empty()
-          : Optional.of(OffsetDateTime.parse(text).toInstant())
-              .filter(time -> time.isAfter(EARLIEST_EXPIRATION));
-    } catch (DateTimeException invalid) {
+    var time = HttpDates.parseXml(text);
+    if (time.isEmpty() && !text.isEmpty()) {
       throw MinioCall.invalid("expiration: found " + text + ", expected a time");
     }
+    return time.filter(EARLIEST_EXPIRATION::isBefore);
   }
 
   /** Returns the name of the caller, whom calls without a user concern. */

@@ -1,6 +1,5 @@
 package ninebark.gateway.services.minio;
 
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import ninebark.gateway.access.identities.IdentityImport.Policy;
 import ninebark.gateway.access.identities.IdentityImport.Refusal;
 import ninebark.gateway.access.identities.IdentityImport.User;
 import ninebark.gateway.access.policy.MinioPolicy;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.services.minio.MinioArchive.Mapping;
 import ninebark.gateway.services.minio.MinioArchive.ServiceAccount;
 import tools.jackson.databind.JsonNode;
@@ -179,17 +179,12 @@ public final class MinioIdentities {
                   + " is not in the archive; if that is the root user, add --root-user"));
       return;
     }
-    Optional<Instant> expiration;
-    try {
-      expiration =
-          Optional.of(account.expiration())
-              .filter(text -> !text.isEmpty())
-              .map(Instant::parse)
-              .filter(time -> time.isAfter(Instant.parse("1971-01-01T00:00:00Z")));
-    } catch (DateTimeException invalid) {
+    var given = HttpDates.parseXml(account.expiration());
+    if (given.isEmpty() && !account.expiration().isEmpty()) {
       missing.add(new Refusal("access key", keyId, "has an invalid expiration time"));
       return;
     }
+    var expiration = given.filter(time -> time.isAfter(AccessKeyEndpoints.EARLIEST_EXPIRATION));
     if (expiration.isPresent() && !expiration.get().isAfter(now)) {
       missing.add(new Refusal("access key", keyId, "expired at " + expiration.get()));
       return;

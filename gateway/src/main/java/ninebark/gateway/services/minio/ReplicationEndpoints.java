@@ -4,12 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.net.URI;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.Map;
-import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.replication.Arrival;
 import ninebark.gateway.s3.replication.Bandwidth;
@@ -85,12 +83,12 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, SharedSetti
 
   private S3Response saveArrival(MinioCall call) throws IOException {
     call.authorize(AdminAction.IMPORT_IDENTITIES);
-    Optional<Instant> complete;
-    try {
-      complete = call.optional("complete").map(Instant::parse);
-    } catch (DateTimeException malformed) {
-      throw MinioCall.invalid("The time is not valid.");
-    }
+    var complete =
+        call.optional("complete")
+            .map(
+                text ->
+                    HttpDates.parseXml(text)
+                        .orElseThrow(() -> MinioCall.invalid("The time is not valid.")));
     var address = call.conditions().of("aws:sourceip").stream().findFirst().orElse("another site");
     var _ =
         index.submit(
