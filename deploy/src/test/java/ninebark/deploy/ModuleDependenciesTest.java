@@ -2,14 +2,19 @@ package ninebark.deploy;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ninebark.gateway.http.client.AddressRule;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -119,6 +124,58 @@ class ModuleDependenciesTest {
             "org.eclipse.paho..",
             "redis.clients..")
         .check(CLASSES);
+  }
+
+  /** Each class that uses one of these can connect to another server. */
+  private static final Pattern CONNECTING =
+      Pattern.compile(
+          "java\\.net\\.(http\\.HttpClient|URL|\\w*URLConnection|Socket|DatagramSocket)"
+              + "|java\\.nio\\.channels\\.\\w*(Socket|Datagram)Channel|javax\\.naming\\.\\w+\\.Initial\\w+"
+              + "|io\\.netty\\.bootstrap\\.Bootstrap|com\\.unboundid\\.ldap\\.sdk\\.LDAPConnection\\w*"
+              + "|com\\.nimbusds\\..*(Retriever|RemoteJWKSet|URLBased\\w+)|io\\.opentelemetry\\.exporter\\..*"
+              + "|(org\\.apache\\.kafka|io\\.nats|com\\.rabbitmq|org\\.eclipse\\.paho|redis\\.clients)\\..*");
+
+  /**
+   * A new HTTP client should be a WebClient. Others must limit size and time of responses
+   * themselves, and are added here with the class that checks their addresses.
+   */
+  @Test
+  void every_connection_that_leaves_the_cluster_passes_the_check_of_its_address() {
+    var checkers =
+        Map.ofEntries(
+            entry("WebClient", "WebClient"),
+            entry("WebConnections", "WebConnections"),
+            entry("OriginClient", "OriginClient"),
+            entry("LdapDirectory", "LdapDirectory"),
+            entry("TraceExport", "LoggedExporter"),
+            entry("AmqpQueue", "DestinationKind"),
+            entry("KafkaTopic", "DestinationKind"),
+            entry("MqttTopic", "DestinationKind"),
+            entry("NatsSubject", "DestinationKind"),
+            entry("RedisStream", "DestinationKind"));
+    // These accept connections, or reach only the processes of this store.
+    var withinCluster =
+        List.of("ClientChannel", "JoinClient", "JoinServer", "NodeClient", "LocalClient");
+
+    assertThat(usersOf(type -> CONNECTING.matcher(type.getName()).matches()))
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.concat(checkers.keySet().stream(), withinCluster.stream()).toList());
+    assertThat(CLASSES.get(AddressRule.class).getMethod("resolve", String.class).getCallsOfSelf())
+        .extracting(call -> call.getOriginOwner().getSimpleName())
+        .containsAll(checkers.values());
+  }
+
+  /** Returns the outermost classes of the store that use such a type. Benchmarks are clients. */
+  private static List<String> usersOf(Predicate<JavaClass> isUsed) {
+    return CLASSES.stream()
+        .filter(user -> !isInModule(user.getPackageName(), "bench"))
+        .filter(
+            user ->
+                user.getAccessesFromSelf().stream()
+                    .anyMatch(access -> isUsed.test(access.getTargetOwner())))
+        .map(user -> user.getName().replaceAll(".*\\.|\\$.*", ""))
+        .distinct()
+        .toList();
   }
 
   private static int layerOf(String module) {

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import ninebark.deploy.credentials.ClientKey;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.services.admin.AdminAuthorizer;
@@ -125,7 +126,7 @@ public final class AdminClient {
     }
   }
 
-  private HttpResponse<String> send(
+  private WebClient.Response<String> send(
       AdminConnection server, Function<URI, HttpRequest.Builder> request, Duration timeout)
       throws IOException, InterruptedException {
     var response = server.send(request, timeout, HttpResponse.BodyHandlers.ofString());

@@ -3,7 +3,6 @@ package ninebark.deploy.admin;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -15,6 +14,8 @@ import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
+import ninebark.gateway.http.client.AddressRule;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.storagenode.trust.AuthorityTrust;
 import ninebark.storagenode.trust.PeerTrust;
 
@@ -24,10 +25,14 @@ public final class AdminConnection implements AutoCloseable {
   private static final int PERMANENT_REDIRECT = 308;
   private static final String BUNDLE_VARIABLE = "AWS_CA_BUNDLE";
 
-  private final HttpClient client;
+  /** Documents are held several times while they are parsed, so they get a part of the heap. */
+  private static final int MAX_RESPONSE_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 16 << 20, 1 << 30);
+
+  private final WebClient client;
   private volatile URI endpoint;
 
-  private AdminConnection(HttpClient client, URI endpoint) {
+  private AdminConnection(WebClient client, URI endpoint) {
     this.client = client;
     this.endpoint = endpoint;
   }
@@ -40,39 +45,38 @@ public final class AdminConnection implements AutoCloseable {
    *     AWS_CA_BUNDLE} names, or those of the JDK
    */
   public static AdminConnection open(URI endpoint, Optional<Path> authorities) throws IOException {
-    var client =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(CONNECT_TIMEOUT);
+    var tls = Optional.<SSLContext>empty();
     var file =
         authorities.or(() -> Optional.ofNullable(System.getenv(BUNDLE_VARIABLE)).map(Path::of));
     if (endpoint.getScheme().equals("http") && ChosenServer.isOnThisMachine(endpoint.getHost())) {
       // Certificates are made for other names than these addresses, where plain HTTP would be as
       // safe.
-      client.sslContext(context(new AnyCertificate()));
+      tls = Optional.of(context(new AnyCertificate()));
     } else if (file.isPresent()) {
-      client.sslContext(context(AuthorityTrust.read(file.get())));
+      tls = Optional.of(context(AuthorityTrust.read(file.get())));
     }
-    return new AdminConnection(client.build(), endpoint);
+    return new AdminConnection(
+        new WebClient(AddressRule.DECLARED, tls, CONNECT_TIMEOUT, MAX_RESPONSE_BYTES), endpoint);
   }
 
   /**
    * Sends a request. If the server only serves HTTPS, this and all further requests use it.
    *
    * @param request creates the request for an endpoint
+   * @param timeout as for {@link WebClient#send}
    */
-  public <T> HttpResponse<T> send(
+  public <T> WebClient.Response<T> send(
       Function<URI, HttpRequest.Builder> request,
       Duration timeout,
       HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
     try {
-      var response = client.send(request.apply(endpoint).timeout(timeout).build(), body);
+      var response = client.send(request.apply(endpoint), timeout, body);
       if (response.statusCode() != PERMANENT_REDIRECT || !endpoint.getScheme().equals("http")) {
         return response;
       }
       endpoint = URI.create("https://" + endpoint.getRawAuthority());
-      return client.send(request.apply(endpoint).timeout(timeout).build(), body);
+      return client.send(request.apply(endpoint), timeout, body);
     } catch (ConnectException refused) {
       throw new IOException("no server responds at " + endpoint.getAuthority(), refused);
     } catch (SSLHandshakeException untrusted) {
@@ -90,8 +94,7 @@ public final class AdminConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    // Without this, it would wait for the rest of unread responses.
-    client.shutdownNow();
+
     client.close();
   }
 

@@ -2,13 +2,14 @@ package ninebark.deploy.audit;
 
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import ninebark.gateway.LocalClient;
+import ninebark.gateway.http.client.AddressRule;
+import ninebark.gateway.http.client.WebClient;
 
 /** A place that receives a copy of the audit log. */
 public sealed interface AuditDestination {
@@ -50,10 +51,15 @@ public sealed interface AuditDestination {
   }
 
   /** A log collector that accepts JSON lines by POST. */
-  record Webhook(HttpClient client, URI address, Optional<String> authorization)
+  record Webhook(WebClient client, URI address, Optional<String> authorization)
       implements AuditDestination {
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
     public Webhook(URI address, Optional<String> authorization) {
-      this(HttpClient.newBuilder().connectTimeout(TIMEOUT).build(), address, authorization);
+      this(
+          new WebClient(AddressRule.DECLARED, Optional.empty(), TIMEOUT, MAX_RESPONSE_BYTES),
+          address,
+          authorization);
     }
 
     @Override
@@ -66,12 +72,11 @@ public sealed interface AuditDestination {
         throws IOException, InterruptedException {
       var request =
           HttpRequest.newBuilder(address)
-              .timeout(TIMEOUT)
               .header("content-type", "application/x-ndjson")
               .POST(HttpRequest.BodyPublishers.ofByteArray(lines));
       authorization.ifPresent(value -> request.header("authorization", value));
       int status =
-          client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+          client.send(request, TIMEOUT, HttpResponse.BodyHandlers.discarding()).statusCode();
       if (status / 100 != 2) {
         throw new IOException("responded with status " + status);
       }

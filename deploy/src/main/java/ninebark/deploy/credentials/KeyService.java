@@ -2,7 +2,6 @@ package ninebark.deploy.credentials;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import ninebark.gateway.http.client.AddressRule;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
@@ -33,6 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class KeyService {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
   private static final String DEFAULT_REGION = "us-east-1";
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -41,17 +43,16 @@ final class KeyService {
 
   private final KeyServiceConfig config;
   private final Map<String, String> environment;
-  private final HttpClient client;
+  private final WebClient client;
 
   KeyService(KeyServiceConfig config, Map<String, String> environment) throws IOException {
     this.config = config;
     this.environment = environment;
-    var builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT);
-    if (config.authority().isPresent()) {
-      builder.sslContext(trusting(config.authority().get()));
-    }
-    client = builder.build();
+    var tls =
+        config.authority().isPresent()
+            ? Optional.of(trusting(config.authority().get()))
+            : Optional.<SSLContext>empty();
+    client = new WebClient(AddressRule.DECLARED, tls, TIMEOUT, MAX_RESPONSE_BYTES);
   }
 
   private static SSLContext trusting(Path authority) throws IOException {
@@ -158,10 +159,9 @@ final class KeyService {
   }
 
   private JsonNode send(HttpRequest.Builder request) throws IOException {
-    HttpResponse<String> response;
+    WebClient.Response<String> response;
     try {
-      response =
-          client.send(request.timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
+      response = client.send(request, TIMEOUT, HttpResponse.BodyHandlers.ofString());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for " + config.endpoint());

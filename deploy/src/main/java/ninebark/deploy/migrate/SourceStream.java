@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import ninebark.deploy.s3.ListedVersion;
 import ninebark.deploy.s3.S3Client;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 
 /**
@@ -133,7 +134,10 @@ public final class SourceStream extends InputStream {
             .add("range", "bytes=" + position + "-" + (end - 1))
             .add("if-match", "\"" + version.etag() + "\"")
             .build();
-    response = store.send("GET", target, headers, BodyHandlers.ofInputStream()).body();
+    response =
+        store
+            .send("GET", target, headers, new WebClient.Streamed<>(BodyHandlers.ofInputStream()))
+            .body();
     isOpen = true;
     if (isClosed) {
       throw new IOException("closed");

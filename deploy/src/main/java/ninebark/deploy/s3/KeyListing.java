@@ -16,6 +16,12 @@ import ninebark.gateway.http.xml.XmlElement;
  * one.
  */
 public final class KeyListing {
+  /** The versions of one key are held together, and a store can list any number of them. */
+  private static final long MAX_KEY_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+  /** Memory of a listed version without its texts. */
+  private static final int VERSION_BYTES = 200;
+
   private final S3Client store;
   private final String bucket;
   private final String prefix;
@@ -60,10 +66,22 @@ public final class KeyListing {
   /** Returns all versions of the next key, newest first; empty at the end. */
   public List<ListedVersion> nextKey() throws IOException, InterruptedException {
     var versions = new ArrayList<ListedVersion>(1);
+    long bytes = 0;
     while (hasMore()) {
       var version = page.get(at);
       if (!versions.isEmpty() && !versions.getFirst().key().equals(version.key())) {
         break;
+      }
+      bytes +=
+          VERSION_BYTES
+              + version.key().length()
+              + version.id().length()
+              + version.etag().length()
+              + version.storageClass().length();
+      if (bytes > MAX_KEY_BYTES) {
+        throw new IOException(
+            "%s, bucket %s: found more than %d versions of one key, which need more memory than this process has"
+                .formatted(store.endpoint(), bucket, versions.size()));
       }
       versions.add(version);
       at++;

@@ -5,10 +5,8 @@ import java.net.URI;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,6 +24,7 @@ import java.util.regex.Pattern;
 import ninebark.deploy.admin.AdminConnection;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
@@ -43,18 +42,19 @@ public final class S3Client implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 9;
   private static final Duration FIRST_DELAY = Duration.ofMillis(200);
 
-  /** Time until a response begins, which includes the transfer of the request's body. */
+  /** Time until a response has arrived, which includes the transfer of the request's body. */
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
   private static final String UNSIGNED = "UNSIGNED-PAYLOAD";
   private static final Set<Integer> TEMPORARY = Set.of(429, 500, 502, 503, 504);
-  private static final Pattern REGION = Pattern.compile("<Region>([a-z0-9-]+)</Region>");
+  private static final Pattern REGION = Pattern.compile("<Region>([a-z0-9-]{1,64})</Region>");
 
   /** In XML, or in JSON as in MinIO's admin API. */
-  private static final Pattern CODE = Pattern.compile("(?<=<Code>)[^<]+|(?<=\"Code\":\")[^\"]+");
+  private static final Pattern CODE =
+      Pattern.compile("(?<=<Code>)[^<]{1,100}|(?<=\"Code\":\")[^\"]{1,100}");
 
   private static final Pattern MESSAGE =
-      Pattern.compile("(?<=<Message>)[^<]+|(?<=\"Message\":\")[^\"]+");
+      Pattern.compile("(?<=<Message>)[^<]{1,1000}|(?<=\"Message\":\")[^\"]{1,1000}");
 
   private final URI endpoint;
   private final ClientKey key;
@@ -149,7 +149,7 @@ public final class S3Client implements AutoCloseable {
   /**
    * @param authorities as for {@link AdminConnection#open}
    * @param attempts the most times that a request is sent
-   * @param timeout until a response begins
+   * @param timeout as for {@link WebClient#send}
    */
   public S3Client(
       URI endpoint, ClientKey key, Optional<Path> authorities, int attempts, Duration timeout)
@@ -311,7 +311,7 @@ public final class S3Client implements AutoCloseable {
     }
   }
 
-  private <T> HttpResponse<Body<T>> sendOnce(
+  private <T> WebClient.Response<Body<T>> sendOnce(
       String method,
       String target,
       Headers headers,
@@ -319,6 +319,12 @@ public final class S3Client implements AutoCloseable {
       BodyPublisher body,
       BodyHandler<T> handler)
       throws IOException, InterruptedException {
+    BodyHandler<Body<T>> orError =
+        head ->
+            head.statusCode() / 100 == 2
+                ? BodySubscribers.mapping(handler.apply(head), Body.Success::new)
+                : BodySubscribers.mapping(
+                    BodySubscribers.ofString(StandardCharsets.UTF_8), Body.Failure::new);
     return connection.send(
         at ->
             key.request(
@@ -329,14 +335,7 @@ public final class S3Client implements AutoCloseable {
                 bodyHash,
                 body),
         timeout,
-        head -> {
-          BodySubscriber<Body<T>> result =
-              head.statusCode() / 100 == 2
-                  ? BodySubscribers.mapping(handler.apply(head), Body.Success::new)
-                  : BodySubscribers.mapping(
-                      BodySubscribers.ofString(StandardCharsets.UTF_8), Body.Failure::new);
-          return result;
-        });
+        handler instanceof WebClient.Streamed ? new WebClient.Streamed<>(orError) : orError);
   }
 
   /** Returns true if the store expects another region in signatures; the next one has it. */

@@ -3,8 +3,11 @@ package ninebark.deploy.traces;
 import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
+import java.io.IOException;
+import java.net.URI;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.gateway.http.client.AddressRule;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +27,7 @@ record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean fail
 
   @Override
   public CompletableResultCode export(Collection<SpanData> spans) {
-    var result = exporter.export(spans);
+    var result = send(spans);
     return result.whenComplete(
         () -> {
           boolean failed = !result.isSuccess();
@@ -39,6 +42,15 @@ record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean fail
             }
           }
         });
+  }
+
+  private CompletableResultCode send(Collection<SpanData> spans) {
+    try {
+      var _ = AddressRule.DECLARED.resolve(URI.create(endpoint).getHost());
+    } catch (IOException refused) {
+      return CompletableResultCode.ofExceptionalFailure(refused);
+    }
+    return exporter.export(spans);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import ninebark.deploy.admin.AdminConnection;
 import ninebark.deploy.credentials.ClientKey;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
@@ -78,7 +79,7 @@ final class GatewayClient {
     return document;
   }
 
-  private HttpResponse<byte[]> post(String service, Headers headers, String body)
+  private WebClient.Response<byte[]> post(String service, Headers headers, String body)
       throws IOException, InterruptedException {
     try (var server = connector.connect()) {
       var response =

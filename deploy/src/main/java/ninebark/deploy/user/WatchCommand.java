@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import ninebark.deploy.text.Amounts;
+import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlReader;
@@ -145,7 +146,7 @@ public final class WatchCommand implements Callable<Integer> {
                       Headers.EMPTY,
                       new byte[0]),
               TIMEOUT,
-              HttpResponse.BodyHandlers.ofLines());
+              new WebClient.Streamed<>(HttpResponse.BodyHandlers.ofLines()));
       try (var lines = response.body()) {
         if (response.statusCode() != 200) {
           // Errors of the server end; missing rights do not.

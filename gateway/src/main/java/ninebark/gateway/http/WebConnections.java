@@ -40,6 +40,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.Headers;
 
 /**
@@ -181,7 +182,7 @@ public final class WebConnections implements AutoCloseable {
                     channel.pipeline().addLast(new HttpResponseDecoder(), connection);
                   }
                 })
-            .connect(new InetSocketAddress(url.getHost(), port));
+            .connect(new InetSocketAddress(AddressRule.DECLARED.resolve(url.getHost()), port));
     // Netty's own wait uses a monitor, which would make simulations depend on a real thread.
     var connected = new CompletableFuture<Connection>();
     var _ =

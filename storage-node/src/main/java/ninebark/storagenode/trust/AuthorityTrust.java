@@ -12,6 +12,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Trust in certificates of given authorities, or of the public ones. */
 public final class AuthorityTrust {
+  private static final int MAX_FILE_BYTES = 4 << 20;
+
   private AuthorityTrust() {}
 
   /**
@@ -20,7 +22,15 @@ public final class AuthorityTrust {
    * @param authorities their certificates, in PEM
    */
   public static X509ExtendedTrustManager read(Path authorities) throws IOException {
-    return parse(authorities.toString(), Files.readAllBytes(authorities));
+    // The name may come from a request, and a device or a data file may have no end.
+    try (var in = Files.newInputStream(authorities)) {
+      var text = in.readNBytes(MAX_FILE_BYTES + 1);
+      if (text.length > MAX_FILE_BYTES) {
+        throw new IOException(
+            authorities + ": found more than 4 MiB, expected certificates in PEM");
+      }
+      return parse(authorities.toString(), text);
+    }
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.digest.Sha256;
 import tools.jackson.core.JacksonException;
@@ -102,7 +103,7 @@ public final class CodeLogin {
     if (!exchanges.tryAcquire()) {
       throw new IOException("too many people log in at the same time");
     }
-    try (var client = new ProviderClient(thumbprints)) {
+    try (var client = new ProviderClient(thumbprints, AddressRule.DECLARED)) {
       return JsonMapper.shared()
           .readTree(client.post(address, PercentCoding.encodeForm(parameters)))
           .path("id_token")
@@ -146,7 +147,7 @@ public final class CodeLogin {
     }
     attemptNanos = now;
     endpoints = Optional.empty();
-    try (var client = new ProviderClient(thumbprints)) {
+    try (var client = new ProviderClient(thumbprints, AddressRule.DECLARED)) {
       var discovery = PublishedKeys.discover(client, config.issuer());
       var found =
           new Endpoints(

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import ninebark.gateway.access.federation.LoginException.Reason;
+import ninebark.gateway.http.client.AddressRule;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -138,6 +139,11 @@ public final class LdapDirectory {
     options.setFollowReferrals(false);
     options.setSSLSocketVerifier(new HostNameSSLSocketVerifier(true));
     var url = new LDAPURL(config.url());
+    try {
+      var _ = AddressRule.DECLARED.resolve(url.getHost());
+    } catch (IOException refused) {
+      throw new LDAPException(ResultCode.CONNECT_ERROR, refused.getMessage(), refused);
+    }
     if (url.getScheme().equals("ldaps")) {
       return new LDAPConnection(tls.getSocketFactory(), options, url.getHost(), url.getPort());
     }

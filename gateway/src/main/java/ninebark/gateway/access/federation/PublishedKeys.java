@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.text.ParseException;
 import java.util.Set;
+import ninebark.gateway.http.client.AddressRule;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
@@ -19,10 +20,11 @@ import tools.jackson.databind.json.JsonMapper;
  * Fetches the public keys of a provider: its discovery document names their address. Threads: safe.
  *
  * @param thumbprints as in {@link OpenIdProvider}
+ * @param addresses as in {@link OpenIdProvider}
  * @see <a href="https://openid.net/specs/openid-connect-discovery-1_0.html">OpenID Connect
  *     Discovery</a>
  */
-record PublishedKeys(String issuer, Set<String> thumbprints)
+record PublishedKeys(String issuer, Set<String> thumbprints, AddressRule addresses)
     implements JWKSetSource<SecurityContext> {
   private static final Logger LOG = LoggerFactory.getLogger(PublishedKeys.class);
   private static final String DISCOVERY = "/.well-known/openid-configuration";
@@ -31,7 +33,7 @@ record PublishedKeys(String issuer, Set<String> thumbprints)
   public JWKSet getJWKSet(
       JWKSetCacheRefreshEvaluator refresh, long currentTime, SecurityContext context)
       throws RemoteKeySourceException {
-    try (var client = new ProviderClient(thumbprints)) {
+    try (var client = new ProviderClient(thumbprints, addresses)) {
       var keys = client.get(discover(client, issuer).path("jwks_uri").asString(""));
       return JWKSet.load(new ByteArrayInputStream(keys));
     } catch (IOException | ParseException failed) {

@@ -109,7 +109,8 @@ public final class TokenVerifier {
   private JWTClaimsSet signedClaims(OpenIdProvider provider, String token) throws LoginException {
     var source =
         keys.get(
-            new PublishedKeys(provider.issuer(), provider.thumbprints()), TokenVerifier::cached);
+            new PublishedKeys(provider.issuer(), provider.thumbprints(), provider.addresses()),
+            TokenVerifier::cached);
     var processor = new DefaultJWTProcessor<SecurityContext>();
     processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, source));
     // The claims are verified by this class, with the clock of the request.

@@ -9,6 +9,7 @@ import ninebark.gateway.access.federation.OpenIdProvider;
 import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.IamResource.MfaDevice;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.http.client.AddressRule;
 
 /**
  * Sessions of people who are logged in to the web console. They are temporary credentials of STS,
@@ -22,7 +23,7 @@ public final class ConsoleSessions {
   /** Time after the login until the session ends in any case. */
   private static final Duration MAX_TIME = Duration.ofHours(12);
 
-  /** Name of the user of a link, as policies see it. */
+  /** Name of the federated user in links of a root user, whom no session policy can limit. */
   private static final String LINK = "shared-link";
 
   private final Identities identities;
@@ -77,8 +78,8 @@ public final class ConsoleSessions {
   }
 
   /**
-   * Returns credentials for a link that others may use. They have the rights of the session within
-   * a policy, and may outlive it, but not the access key of the login.
+   * Returns credentials for a link that others may use. Policies see them as the person who is
+   * logged in, within one more policy. They may outlive the session, but not its access key.
    */
   public Credentials forLink(Credentials credentials, String policy, Instant expires) {
     var session = identities.session(credentials.token()).orElseThrow();
@@ -89,7 +90,7 @@ public final class ConsoleSessions {
             session.account(),
             session.row(),
             session.holderId(),
-            session.name().isEmpty() ? LINK : session.name(),
+            session.row().isEmpty() ? LINK : session.name(),
             List.of(policy),
             session.tags(),
             session.claims(),
@@ -108,7 +109,10 @@ public final class ConsoleSessions {
     var _ = identities.refresh();
     return identities
         .provider(identities.accounts().owner().id().number(), issuer)
-        .map(found -> new OpenIdProvider(found.url, found.clientIds, found.thumbprints));
+        .map(
+            found ->
+                new OpenIdProvider(
+                    found.url, found.clientIds, found.thumbprints, AddressRule.DECLARED));
   }
 
   /** Returns the serial number of a user's MFA device; empty if the user has none. */

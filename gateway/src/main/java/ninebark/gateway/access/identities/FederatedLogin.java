@@ -18,6 +18,7 @@ import ninebark.gateway.access.policy.Permissions;
 import ninebark.gateway.access.principal.AccountControls;
 import ninebark.gateway.access.principal.KeyHolder;
 import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.QueryParameters;
 
 /**
@@ -87,9 +88,16 @@ public final class FederatedLogin {
                         400,
                         "InvalidIdentityToken",
                         "No OpenIDConnect provider found in your account for " + issuer));
+    // Other accounts reach the store's own network only for a provider that its owner has too.
+    var addresses =
+        identities.provider(identities.accounts().owner().id().number(), issuer).isPresent()
+            ? AddressRule.DECLARED
+            : AddressRule.PUBLIC;
     var verified =
         verifier.verify(
-            new OpenIdProvider(provider.url, provider.clientIds, provider.thumbprints), token, now);
+            new OpenIdProvider(provider.url, provider.clientIds, provider.thumbprints, addresses),
+            token,
+            now);
     return new Principal.Authenticated(
         account.id(),
         account.displayName(),

@@ -21,6 +21,9 @@ final class AmqpQueue implements DestinationClient {
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int PERSISTENT = 2;
 
+  /** The server only sends confirmations, and events that no queue takes. */
+  private static final int MAX_RECEIVED_BYTES = 1 << 20;
+
   private final String exchange;
   private final String routingKey;
   private final Connection connection;
@@ -49,6 +52,7 @@ final class AmqpQueue implements DestinationClient {
     factory.setConnectionTimeout(TIMEOUT_MILLIS);
     factory.setHandshakeTimeout(TIMEOUT_MILLIS);
     factory.setAutomaticRecoveryEnabled(false);
+    factory.setMaxInboundMessageBodySize(MAX_RECEIVED_BYTES);
     connection = factory.newConnection("ninebark");
     channel = connection.createChannel();
     channel.addConfirmListener(

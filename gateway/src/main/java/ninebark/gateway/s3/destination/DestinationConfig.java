@@ -27,8 +27,7 @@ import ninebark.storagenode.trust.AuthorityTrust;
  * @param secret password of the user; key of the signatures for a web server
  * @param authority PEM file with the certificate of the authority that the server's certificate is
  *     from; empty for public authorities
- * @param properties settings of Kafka's producer by their names there; {@code max-records} for a
- *     web server
+ * @param properties the {@link KafkaProperties}; {@code max-records} for a web server
  */
 public record DestinationConfig(
     String url,
@@ -44,13 +43,8 @@ public record DestinationConfig(
   /** Maximum time to connect to a web server, and for its response. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private static final String COMPRESSION = "compression.type";
-
   private static final String MAX_RECORDS = "max-records";
   private static final Pattern RECORD_COUNT = Pattern.compile("[1-9]\\d{0,2}");
-
-  /** Kafka's others need libraries that are not in the jar. */
-  private static final List<String> COMPRESSIONS = List.of("none", "gzip", "zstd");
 
   public DestinationConfig {
     properties = Map.copyOf(properties);
@@ -86,12 +80,10 @@ public record DestinationConfig(
             || !RECORD_COUNT.matcher(properties.getOrDefault(MAX_RECORDS, "")).matches())) {
       throw new IllegalArgumentException(
           "properties: found %s, expected max-records with a number up to 999"
-              .formatted(properties));
+              .formatted(properties.keySet()));
     }
-    if (!COMPRESSIONS.contains(properties.getOrDefault(COMPRESSION, "none"))) {
-      throw new IllegalArgumentException(
-          "properties: found '%s: %s', expected one of %s"
-              .formatted(COMPRESSION, properties.get(COMPRESSION), COMPRESSIONS));
+    if (kind.get() == DestinationKind.KAFKA) {
+      properties.forEach(KafkaProperties::check);
     }
   }
 
@@ -122,6 +114,11 @@ public record DestinationConfig(
   /** Returns the servers as {@code HOST:PORT}. */
   List<String> servers() {
     return Arrays.asList(parts().group("hosts").split(",", -1));
+  }
+
+  /** Returns the servers without their ports. */
+  List<String> hosts() {
+    return servers().stream().map(server -> server.replaceFirst(":\\d*$", "")).toList();
   }
 
   /** Returns the address of the only server. */

@@ -7,12 +7,14 @@ import static ninebark.gateway.s3.destination.DestinationKind.Part.SECRET;
 import static ninebark.gateway.s3.destination.DestinationKind.Part.TOPIC;
 import static ninebark.gateway.s3.destination.DestinationKind.Part.USER;
 
+import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import ninebark.gateway.http.client.AddressRule;
 
 /** The kinds of destinations, with the schemes of their addresses and the keys that they know. */
 @SuppressWarnings("ImmutableEnumChecker") // The lists and sets are immutable.
@@ -117,6 +119,13 @@ enum DestinationKind {
 
   /** Loads the client library and connects. */
   DestinationClient open(DestinationConfig config) throws Exception {
+    for (var host : config.hosts()) {
+      try {
+        var _ = AddressRule.DECLARED.resolve(host);
+      } catch (UnknownHostException _) {
+        // The library reports it, or uses another server of the list.
+      }
+    }
     return opening.open(config);
   }
 }

@@ -147,4 +147,80 @@ class DestinationConfigTest {
     context.init(factory.getKeyManagers(), null, null);
     return context;
   }
+
+  private static DestinationConfig kafka(String property, String value) {
+    return new DestinationConfig(
+        "kafka://a:1",
+        Optional.of("t"),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Map.of(property, value));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      config.providers | s3cret
+      client.id | ${file:s3cret}
+      interceptor.classes | s3cret
+      metric.reporters | s3cret
+      bootstrap.servers | s3cret:1
+      acks | 0
+      ssl.keystore.location | /etc/s3cret
+      sasl.mechanism | OAUTHBEARER
+      sasl.oauthbearer.token.endpoint.url | file:/s3cret
+      sasl.jaas.config | com.sun.security.auth.module.JndiLoginModule required user.provider.url="ldap://s3cret";
+      sasl.jaas.config | org.apache.kafka.common.security.plain.PlainLoginModule required password="s3cret"; a.B required;
+      """)
+  void kafka_gets_no_property_that_reads_files_loads_classes_or_loses_events(
+      String name, String value) {
+    assertThatThrownBy(() -> kafka(name, value))
+        .hasMessageStartingWith("properties: found")
+        .hasMessageContaining(name)
+        .hasMessageNotContaining("s3cret");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      security.protocol | SASL_SSL
+      sasl.jaas.config | org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b;\\"c";
+      ssl.truststore.certificates | -----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----
+      compression.type | zstd
+      """)
+  void kafka_gets_the_properties_for_tls_and_passwords(String name, String value) {
+    assertThat(kafka(name, value).properties()).containsEntry(name, value);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://169.254.169.254/latest, -",
+    "'kafka://127.0.0.1:1,169.254.169.254:80', t",
+    "redis://[fd00:ec2::254]:80, t"
+  })
+  void no_destination_reaches_the_metadata_service_of_a_cloud(String url, String topic) {
+    try (var destination = new Destination(config(url, topic, "-", "-"))) {
+      assertThatThrownBy(() -> destination.send("id", "key", new byte[0]))
+          .hasMessageContaining("metadata service");
+    }
+  }
+
+  @Test
+  void an_authority_that_is_no_small_file_is_refused() throws IOException {
+    var large = Files.write(folder.resolve("large"), new byte[5 << 20]);
+    var config =
+        new DestinationConfig(
+            "https://a",
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(large),
+            Map.of());
+    assertThatThrownBy(config::tls).hasMessageContaining("more than 4 MiB");
+  }
 }

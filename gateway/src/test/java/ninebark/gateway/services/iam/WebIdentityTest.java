@@ -22,7 +22,9 @@ import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.http.TestCertificate;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -129,6 +131,31 @@ class WebIdentityTest {
 
   private static void put(S3Client s3, String key) {
     s3.putObject(r -> r.bucket(BUCKET).key(key), RequestBody.fromString("x"));
+  }
+
+  @Test
+  void another_account_reaches_a_local_provider_only_if_the_owner_of_the_store_has_it_too()
+      throws Exception {
+    var tenant =
+        SignedHttp.of(store, "iam", TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY);
+    try (var local = new TestProvider()) {
+      var create =
+          "Action=CreateOpenIDConnectProvider&ClientIDList.member.1=archive&Url=" + local.issuer();
+      assertThat(tenant.post("/", create).status()).isEqualTo(200);
+      var token = local.sign(local.claims("ann"));
+      var role = "arn:aws:iam::" + TestStore.OTHER.number() + ":role/missing";
+      ThrowingCallable login =
+          () ->
+              sts.assumeRoleWithWebIdentity(
+                  r -> r.roleArn(role).roleSessionName("any").webIdentityToken(token));
+
+      assertThatThrownBy(login).hasMessageContaining("Couldn't retrieve verification key");
+      assertThat(local.served).hasValue(0);
+
+      register(local);
+      assertThatThrownBy(login).hasMessageContaining("is not authorized");
+      assertThat(local.served).hasValue(2);
+    }
   }
 
   private static void assertRefused(String token, String code) {
