@@ -58,8 +58,11 @@ public final class BucketBackup implements Consumer {
   /** Errors for objects that the other store can never take. */
   private static final Set<String> IMPOSSIBLE =
       Set.of(
+          "InvalidRedirectLocation",
+          "InvalidTag",
           "KeyTooLongError",
           "MetadataTooLarge",
+          "RequestHeaderSectionTooLarge",
           "XMinioInvalidObjectName",
           "XMinioObjectExistsAsDirectory",
           "XMinioParentIsObject");
@@ -265,7 +268,11 @@ public final class BucketBackup implements Consumer {
         index
             .query(new Query.HeadObject(bucket.id(), key, new VersionSelector.Exactly(id)))
             .hit()
-            .filter(info -> rule(key, info).isPresent());
+            .filter(info -> rules.ruleFor(arn, key.value(), info.tags()).isPresent());
+    if (found.filter(KeptVersion::isIn).isPresent()) {
+      failed.add(found.get(), "its metadata says that it is a copy in the backup of another store");
+      return false;
+    }
     if (found.isEmpty()
         || (!hasVersions && newest(key).filter(each -> each.version().equals(id)).isEmpty())) {
       return false;

@@ -32,6 +32,9 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
   private static final String KEPT_KMS_KEY = METADATA + "kms-key";
   private static final String KEPT_LOCK = METADATA + "lock-";
 
+  /** Replaces {@link #METADATA} in a user's names, which must not imitate those of the backup. */
+  private static final String ESCAPED = METADATA + "user-";
+
   /**
    * Returns the version that a response describes.
    *
@@ -92,7 +95,9 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
         kept.add(KEPT_LOCK + name.substring(LOCK.length()), all.value(at));
       } else if (name.equals(ObjectEncryption.KMS_KEY)) {
         kept.add(KEPT_KMS_KEY, all.value(at));
-      } else if (!name.startsWith(METADATA) && !name.equals(ObjectEncryption.ALGORITHM)) {
+      } else if (name.startsWith(METADATA)) {
+        kept.add(ESCAPED + name.substring(METADATA.length()), all.value(at));
+      } else if (!name.equals(ObjectEncryption.ALGORITHM)) {
         kept.add(name, all.value(at));
       }
     }
@@ -117,6 +122,8 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
         if (isRetained || name.endsWith("legal-hold")) {
           headers.add(LOCK + name.substring(KEPT_LOCK.length()), attributes.value(at));
         }
+      } else if (name.startsWith(ESCAPED)) {
+        headers.add(METADATA + name.substring(ESCAPED.length()), attributes.value(at));
       } else if (!name.startsWith(METADATA) && !name.startsWith(LOCK)) {
         headers.add(name, attributes.value(at));
       }

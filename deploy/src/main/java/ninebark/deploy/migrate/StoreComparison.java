@@ -101,7 +101,7 @@ final class StoreComparison {
             (name, values) -> {
               var lower = name.toLowerCase(Locale.ROOT);
               if (VersionCopier.isMetadata(lower)) {
-                attributes.put(lower, VersionCopier.ascii(String.join(",", values)));
+                attributes.put(lower, VersionCopier.ascii(lower, String.join(",", values)));
               }
             });
     VersionCopier.lock(response).forEach(attributes::put);

@@ -22,6 +22,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.MigrationHeader;
 import ninebark.gateway.s3.parameter.ImportHeaders;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
 
 /** Copies single versions with their metadata, tags and locks to another store. Threads: safe. */
 public final class VersionCopier {
@@ -48,7 +49,7 @@ public final class VersionCopier {
           "content-encoding",
           "content-language",
           "expires",
-          "x-amz-website-redirect-location");
+          ObjectMetadata.REDIRECT);
 
   /** Marks requests that change objects while a bucket is copied. */
   static final Headers MIGRATION =
@@ -184,7 +185,7 @@ public final class VersionCopier {
             (name, values) -> {
               var lower = name.toLowerCase(Locale.ROOT);
               if (isMetadata(lower)) {
-                headers.add(lower, ascii(String.join(",", values)));
+                headers.add(lower, ascii(lower, String.join(",", values)));
               }
             });
     var tags = tags(from, bucket, version, object);
@@ -195,13 +196,19 @@ public final class VersionCopier {
     return headers;
   }
 
-  /** Returns true for a header that clients set and get back. */
+  /** Returns true for a header that clients set and get back, and that is no instruction. */
   static boolean isMetadata(String name) {
-    return name.startsWith("x-amz-meta-") || SYSTEM_METADATA.contains(name);
+    return ObjectMetadata.isUserMetadata(name) || SYSTEM_METADATA.contains(name);
   }
 
-  /** Encodes other characters than ASCII as S3 does in its responses. */
-  static String ascii(String value) {
+  /** Encodes other characters than ASCII as S3 does in its responses, or as a URL needs them. */
+  static String ascii(String name, String value) {
+    if (name.equals(ObjectMetadata.REDIRECT)) {
+      return value
+          .chars()
+          .mapToObj(c -> c < 0x80 ? Character.toString(c) : "%%%02X".formatted(c))
+          .collect(Collectors.joining());
+    }
     return value.chars().allMatch(c -> c < 0x80)
         ? value
         : "=?UTF-8?B?"

@@ -69,4 +69,16 @@ class KeptVersionTest {
     }
     return map;
   }
+
+  @Test
+  void metadata_of_a_user_imitates_none_of_the_backup_and_comes_back() {
+    var attributes =
+        Headers.builder()
+            .add("x-amz-meta-ninebark-lock-legal-hold", "ON")
+            .add("x-amz-meta-ninebark-user-a", "b")
+            .build();
+    var kept = KeptVersion.headers(VERSION, attributes, Optional.empty());
+
+    assertThat(map(KeptVersion.restored(kept, NOW))).isEqualTo(map(attributes));
+  }
 }

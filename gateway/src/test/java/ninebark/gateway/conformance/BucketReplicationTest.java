@@ -10,15 +10,18 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.archive.TarWriter;
+import ninebark.gateway.protocol.document.MfaDelete;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.parameter.ImportHeaders;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.gateway.s3.replication.Bandwidth;
 import ninebark.gateway.s3.replication.ReplicationTarget;
 import ninebark.gateway.s3.replication.SharedSettings;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -140,7 +143,7 @@ class BucketReplicationTest {
     var tar = new TarWriter();
     tar.add("page", Map.of(ReplicaArchive.DELETE_MARKER, "true"), new byte[20_000]);
 
-    var _ = http.send("PUT", BUCKET + "/archive", tar.finish(), ReplicaArchive.EXTRACT + ": true");
+    var _ = http.send("PUT", BUCKET + "/archive", tar.finish(), ObjectMetadata.EXTRACT + ": true");
 
     assertThat(http.head(BUCKET + "/page").status()).isEqualTo(404);
   }
@@ -204,7 +207,7 @@ class BucketReplicationTest {
             "PUT",
             BUCKET + "/archive",
             archive.finish(),
-            ReplicaArchive.EXTRACT + ": true",
+            ObjectMetadata.EXTRACT + ": true",
             ReplicaHeader.NAME + ": true")
         .outcome();
   }
@@ -232,6 +235,27 @@ class BucketReplicationTest {
     assertThat(copy(settings, "there", "here").later()).containsExactly("tagging");
     copy(settings, "here", "there");
     assertThat(http.get("/there?tagging").status()).isEqualTo(404);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"mfa-delete,", "lifecycle,<LifecycleConfiguration/>", "ninebark-origin,x", "a b,x"})
+  void another_site_neither_ends_mfa_delete_nor_writes_documents_of_the_store(
+      String kind, String text) throws IOException {
+    http.put("/here", "");
+    store.index.submit(
+        new Command.PutDocument(bucket("here").id(), DocumentName.MFA_DELETE, MfaDelete.DOCUMENT));
+    var before = bucket("here").documents();
+    var setting =
+        new SharedSettings.Setting(
+            Instant.parse("2126-12-24T18:30:00Z"), Optional.ofNullable(text));
+    var sent = new SharedSettings.Settings(TestStore.ROOT.value(), Map.of(kind, setting), false);
+
+    var merged = new SharedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
+
+    assertThat(merged.refused()).containsOnlyKeys(kind);
+    assertThat(bucket("here").documents())
+        .filteredOn(name -> !name.equals(DocumentName.SHARED))
+        .containsExactlyInAnyOrderElementsOf(before);
   }
 
   private SharedSettings.Merged copy(SharedSettings settings, String from, String to)

@@ -207,4 +207,23 @@ class MetadataTest {
     assertThat(response.element("Header")).isEqualTo(header.substring(0, header.indexOf(':')));
     assertThat(http.head("/metadata/refused").status()).isEqualTo(404);
   }
+
+  @Test
+  void the_request_to_extract_an_archive_is_never_stored() {
+    var extract = "x-amz-meta-snowball-auto-extract";
+    http.put("/metadata/tar", "x", extract + ": untrue");
+    assertThat(http.head("/metadata/tar").headers().has(extract)).isFalse();
+
+    assertThat(http.post("/metadata/tar?uploads", "", extract + ": true").outcome())
+        .isEqualTo("501 NotImplemented");
+    assertThat(
+            http.put(
+                    "/metadata/tar",
+                    "",
+                    "x-amz-copy-source: metadata/tar",
+                    "x-amz-metadata-directive: REPLACE",
+                    extract + ": TRUE")
+                .outcome())
+        .isEqualTo("501 NotImplemented");
+  }
 }

@@ -70,6 +70,15 @@ class PostObjectTest {
     assertThat(root.head("/forms/plain").header("content-type")).isEqualTo("binary/octet-stream");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"a b", "a:b", "ü", "(a)"})
+  void metadata_whose_name_no_header_can_have_is_refused(String name) {
+    var form = form().allowed("key", "odd").allowed("x-amz-meta-" + name, "v");
+
+    assertThat(post(form.signed(BUCKET).file("a", "x")).outcome()).isEqualTo("400 InvalidArgument");
+    assertAbsent("odd");
+  }
+
   @Test
   void a_form_signed_with_version_2_is_uploaded() {
     var response = post(form().allowed("key", "old").signedLegacy(BUCKET).file("a", "old way"));

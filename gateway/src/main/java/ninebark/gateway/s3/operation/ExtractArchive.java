@@ -65,7 +65,7 @@ record ExtractArchive(Backend backend) implements Operation {
   private static final int MEMORY_BYTES = 8 << 20;
 
   static boolean isRequested(S3Request request) {
-    return isTrue(request.headers(), ReplicaArchive.EXTRACT);
+    return isTrue(request.headers(), ObjectMetadata.EXTRACT);
   }
 
   private static boolean isTrue(Headers headers, String name) {
@@ -309,7 +309,7 @@ record ExtractArchive(Backend backend) implements Operation {
             each.getKey().substring(ReplicaArchive.HEADER_RECORD.length()).toLowerCase(Locale.ROOT);
         // An archive in an archive is stored as it is, so that nothing is extracted without end.
         // The right to send replicas is that of the whole request.
-        if (name.equals(ReplicaArchive.EXTRACT)
+        if (name.equals(ObjectMetadata.EXTRACT)
             || name.equals(ReplicaHeader.NAME)
             || !HEADER_NAME.matcher(name).matches()
             || each.getValue().chars().anyMatch(Character::isISOControl)) {

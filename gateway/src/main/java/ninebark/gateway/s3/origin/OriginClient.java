@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.origin;
 
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,6 +24,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
@@ -246,8 +248,26 @@ final class OriginClient {
       if (response.status() != 200) {
         throw unavailable(response.failure());
       }
-      return XmlReader.read(response.body().readNBytes(MAX_DOCUMENT_BYTES));
+      return XmlReader.read(beginning(response.body(), MAX_DOCUMENT_BYTES));
     }
+  }
+
+  /** Reads a document up to a limit. The timeout holds for all of it, so it cannot trickle. */
+  private byte[] beginning(InputStream document, int maxBytes) throws IOException {
+    long began = System.nanoTime();
+    var bytes = new ByteArrayOutputStream();
+    var piece = new byte[MAX_ERROR_BYTES];
+    while (bytes.size() < maxBytes) {
+      int count = document.read(piece, 0, Math.min(piece.length, maxBytes - bytes.size()));
+      if (count < 0) {
+        break;
+      }
+      if (System.nanoTime() - began > timeout.toNanos()) {
+        throw unavailable("a document did not end in time");
+      }
+      bytes.write(piece, 0, count);
+    }
+    return bytes.toByteArray();
   }
 
   private String path(ObjectKey key) {
@@ -277,7 +297,7 @@ final class OriginClient {
         Long.parseLong(required(headers, "content-length")),
         HttpDates.parse(required(headers, "last-modified"))
             .orElseThrow(() -> unavailable("found an invalid time in a response")),
-        ObjectMetadata.of(headers, MAX_METADATA_BYTES),
+        ObjectMetadata.ofResponse(headers, MAX_METADATA_BYTES),
         hasTags ? ObjectTags.ofDocument(document(path(key) + "?tagging=")) : List.of());
   }
 
@@ -336,7 +356,7 @@ final class OriginClient {
     String error() throws IOException {
       if (error.isEmpty()) {
         var stream = Optional.ofNullable(connection.getErrorStream());
-        var bytes = stream.isPresent() ? stream.get().readNBytes(MAX_ERROR_BYTES) : new byte[0];
+        var bytes = stream.isPresent() ? beginning(stream.get(), MAX_ERROR_BYTES) : new byte[0];
         isAtEnd = bytes.length < MAX_ERROR_BYTES;
         error = Optional.of(new String(bytes, StandardCharsets.UTF_8));
       }
@@ -440,6 +460,7 @@ final class OriginClient {
                 "UNSIGNED-PAYLOAD",
                 Instant.now())
             .headers();
+    var _ = AddressRule.DECLARED.resolve(uri.getHost());
     var connection = (HttpURLConnection) uri.toURL().openConnection();
     if (connection instanceof HttpsURLConnection secure) {
       tls.ifPresent(secure::setSSLSocketFactory);

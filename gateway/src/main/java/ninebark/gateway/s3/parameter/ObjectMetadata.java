@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
@@ -32,7 +34,53 @@ public final class ObjectMetadata {
   public static final String REDIRECT = "x-amz-website-redirect-location";
   private static final int MAX_REDIRECT_BYTES = 2048;
 
+  /** The header of a request whose body is an archive to extract. It only looks like metadata. */
+  public static final String EXTRACT = META + "snowball-auto-extract";
+
+  /** The characters of header names (RFC 9110 5.6.2). Fields of forms can have others. */
+  private static final Pattern NAME = Pattern.compile("[a-z0-9!#$%&'*+.^_`|~-]+");
+
   private ObjectMetadata() {}
+
+  /**
+   * Returns true for the name of user metadata that every store takes as data. No other is stored,
+   * returned or copied.
+   *
+   * @param name in lower case
+   */
+  public static boolean isUserMetadata(String name) {
+    return name.startsWith(META) && !name.equals(EXTRACT) && NAME.matcher(name).matches();
+  }
+
+  /** Returns false for a stored header that earlier builds accepted as user metadata. */
+  static boolean canBeSent(Header stored) {
+    return !stored.name().startsWith(META) || isUserMetadata(stored.name());
+  }
+
+  /** Returns the metadata of a request. */
+  public static List<Header> of(Headers headers, int maxMetadataBytes) {
+    for (int i = 0; i < headers.count(); i++) {
+      var name = headers.name(i);
+      if (name.equals(EXTRACT) && headers.value(i).equalsIgnoreCase("true")) {
+        throw S3Error.NOT_IMPLEMENTED
+            .because("Only the archive in the body of a single PUT request can be extracted.")
+            .with("Header", name);
+      }
+      if (name.startsWith(META) && !NAME.matcher(name).matches()) {
+        throw S3Error.invalidArgument(
+            "The name of metadata must be valid as the name of an HTTP header.",
+            name,
+            headers.value(i));
+      }
+    }
+    var list = ofResponse(headers, maxMetadataBytes);
+    return headers.has(ReplicaHeader.NAME)
+        ? Stream.concat(
+                list.stream(),
+                Stream.of(new Header(ReplicationStatus.HEADER, ReplicationStatus.REPLICA)))
+            .toList()
+        : list;
+  }
 
   /** Returns the website redirect location, if the request sets one. */
   public static Optional<Header> redirect(Headers headers) {
@@ -51,13 +99,14 @@ public final class ObjectMetadata {
     return Optional.of(new Header(REDIRECT, text));
   }
 
-  public static List<Header> of(Headers headers, int maxMetadataBytes) {
+  /** Returns the metadata in a response of another store, without what cannot be stored. */
+  public static List<Header> ofResponse(Headers headers, int maxMetadataBytes) {
     var kept = new LinkedHashMap<String, String>();
     int metadataBytes = 0;
     for (int i = 0; i < headers.count(); i++) {
       var name = headers.name(i);
       var value = headers.value(i);
-      if (name.startsWith(META)) {
+      if (isUserMetadata(name)) {
         metadataBytes += name.length() - META.length() + value.length();
         kept.merge(name, value, (first, second) -> first + "," + second);
       } else if (SYSTEM.contains(name)) {
@@ -75,9 +124,7 @@ public final class ObjectMetadata {
     var list = new ArrayList<Header>(kept.size());
     kept.forEach((name, value) -> list.add(new Header(name, value)));
     redirect(headers).ifPresent(list::add);
-    if (headers.has(ReplicaHeader.NAME)) {
-      list.add(new Header(ReplicationStatus.HEADER, ReplicationStatus.REPLICA));
-    }
+
     return list;
   }
 
@@ -114,6 +161,9 @@ public final class ObjectMetadata {
   public static void addTo(Headers.Builder response, List<Header> stored) {
     boolean hasContentType = false;
     for (var header : Header.shown(stored)) {
+      if (!canBeSent(header)) {
+        continue;
+      }
       hasContentType |= header.name().equals("content-type");
       response.add(
           header.name(), header.name().startsWith(META) ? rfc2047(header.value()) : header.value());

@@ -29,12 +29,9 @@ public final class ReplicaArchive {
   /** The PAX record of a file that stands for a delete marker. */
   public static final String DELETE_MARKER = "ninebark.delete-marker";
 
-  /** The header of a request whose body is an archive to extract. */
-  public static final String EXTRACT = ObjectMetadata.META + "snowball-auto-extract";
-
   /** The headers of the request with this archive. */
   public static final Headers HEADERS =
-      ReplicaHeader.VALUE.and(Headers.builder().add(EXTRACT, "true").build());
+      ReplicaHeader.VALUE.and(Headers.builder().add(ObjectMetadata.EXTRACT, "true").build());
 
   private final TarWriter tar = new TarWriter();
   private final List<Long> lengths = new ArrayList<>();
@@ -48,7 +45,7 @@ public final class ReplicaArchive {
     var headers = identity(object.version(), object.lastModified());
     headers.add(ImportHeaders.ETAG, object.etag().value());
     for (var header : object.headers()) {
-      if (!header.name().equals(ReplicationStatus.HEADER)) {
+      if (!header.name().equals(ReplicationStatus.HEADER) && ObjectMetadata.canBeSent(header)) {
         headers.add(header.name(), ObjectMetadata.text(header.value()));
       }
     }

@@ -11,8 +11,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.HttpDates;
+import ninebark.gateway.protocol.document.LifecycleDocument;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.s3.destination.Destinations;
@@ -39,6 +41,7 @@ public record SharedSettings(Index index, Destinations destinations) {
       Set.of(DocumentName.REPLICATION.kind(), LoggingDocument.KIND.name().kind());
 
   private static final String NONE = "-";
+  private static final Pattern KIND = Pattern.compile("[A-Za-z-]+");
 
   /**
    * A setting.
@@ -191,7 +194,7 @@ public record SharedSettings(Index index, Destinations destinations) {
       if (!isTaken) {
         later.add(kind);
       } else {
-        var reason = refusal(kind, there.text());
+        var reason = refusal(bucket, kind, there.text());
         reason.ifPresent(text -> refused.put(kind, text));
         if (reason.isEmpty()) {
           var changed = isLater ? there.changed() : here.changed();
@@ -209,8 +212,21 @@ public record SharedSettings(Index index, Destinations destinations) {
     return new Merged(refused, later);
   }
 
-  /** Returns the reason why a setting cannot have an effect here. */
-  private Optional<String> refusal(String kind, Optional<String> text) throws IOException {
+  /** Returns the reason why a setting must not be taken, or cannot have an effect here. */
+  private Optional<String> refusal(Bucket bucket, String kind, Optional<String> text)
+      throws IOException {
+    if (!KIND.matcher(kind).matches() || SettingTimes.kindOf(DocumentName.of(kind)).isEmpty()) {
+      return Optional.of("it is no setting of a bucket");
+    }
+    // Lifecycle rules would delete versions without a code.
+    boolean endsMfaDelete =
+        text.isEmpty()
+            ? kind.equals(DocumentName.MFA_DELETE.kind())
+            : kind.equals(LifecycleDocument.KIND.name().kind());
+    if (endsMfaDelete && bucket.documents().contains(DocumentName.MFA_DELETE)) {
+      return Optional.of(
+          "the bucket has MFA delete at the other site: disable it there with a code");
+    }
     if (text.isPresent() && kind.equals(NotificationDocument.KIND.name().kind())) {
       for (var rule : NotificationDocument.KIND.parser().apply(text.get()).rules()) {
         if (destinations.find(rule.destination()).isEmpty()) {
