@@ -97,7 +97,7 @@ public record DiagnosePages(
     var settings = JSON.readTree(AdminJson.write(config));
     var all = new LinkedHashMap<String, String>();
     all.put("versions.json", AdminJson.write(Versions.now(version)));
-    all.put("config.json", Secrets.withoutSecrets(settings));
+    all.put("config.json", AdminJson.write(ShownSettings.of(settings, _ -> {})));
     for (var page : INCLUDED.entrySet()) {
       all.put(page.getKey(), text(page.getValue()));
     }
@@ -163,7 +163,7 @@ public record DiagnosePages(
           Runtime.getRuntime().availableProcessors(),
           Runtime.getRuntime().maxMemory(),
           Instant.ofEpochMilli(jvm.getStartTime()),
-          jvm.getInputArguments());
+          jvm.getInputArguments().stream().map(ShownSettings::ofOption).toList());
     }
   }
 }

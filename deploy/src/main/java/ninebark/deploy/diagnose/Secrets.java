@@ -10,19 +10,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The secrets of a process, for removing them from texts. They should not be in any text; this is
  * the second line of defence.
  */
 final class Secrets {
-  private static final String REMOVED = "[removed]";
+
   private static final int MIN_LENGTH = 8;
 
-  /** Names of settings and variables with secrets. */
+  /** Names of variables and of lines in files with secrets. */
   private static final Pattern NAME =
       Pattern.compile(
           "(?i).*(secret|password|token|credential|root_?key|private|authorization|webhook|jaas).*");
@@ -55,7 +52,7 @@ final class Secrets {
             values.add(value);
           }
         });
-    addSettings(settings, values);
+    var _ = ShownSettings.of(settings, values::add);
     for (var file : files) {
       if (Files.exists(file)) {
         Files.readString(file).lines().forEach(line -> addLine(line, values));
@@ -74,45 +71,11 @@ final class Secrets {
     }
   }
 
-  private static void addSettings(JsonNode node, Set<String> values) {
-    for (var field : node.properties()) {
-      if (field.getValue().isString() && NAME.matcher(field.getKey()).matches()) {
-        values.add(field.getValue().asString());
-      }
-    }
-    node.forEach(child -> addSettings(child, values));
-  }
-
-  /** Returns settings without the values of those with secrets. */
-  static String withoutSecrets(JsonNode settings) {
-    var copy = settings.deepCopy();
-    clean(copy);
-    return JsonMapper.builder().build().writerWithDefaultPrettyPrinter().writeValueAsString(copy);
-  }
-
-  private static void clean(JsonNode node) {
-    switch (node) {
-      case ObjectNode fields -> {
-        for (var name : List.copyOf(fields.propertyNames())) {
-          if (fields.get(name).isString() && NAME.matcher(name).matches()) {
-            fields.put(name, REMOVED);
-          } else {
-            clean(fields.get(name));
-          }
-        }
-      }
-      case ArrayNode elements -> elements.forEach(Secrets::clean);
-      default -> {
-        // A value without a name of its own.
-      }
-    }
-  }
-
   /** Returns a text in which each secret is replaced. */
   String removeFrom(String text) {
     var clean = text;
     for (var value : values) {
-      clean = clean.replace(value, REMOVED);
+      clean = clean.replace(value, ShownSettings.REMOVED);
     }
     return clean;
   }
