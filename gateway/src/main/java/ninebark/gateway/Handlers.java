@@ -11,6 +11,7 @@ import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
+import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.operation.Operation;
@@ -63,8 +64,18 @@ record Handlers(
    */
   Operation ofPast(S3Operation operation, Bucket bucket, String prefix, Instant moment, Instant now)
       throws IOException {
-    var past = backend.with(PastIndex.of(backend, bucket, prefix, moment, now));
-    return new Operations(past, Optional.empty()).of(operation).orElseThrow();
+    var past = PastIndex.of(backend, bucket, prefix, moment, now);
+    var handler = new Operations(backend.with(past), Optional.empty()).of(operation).orElseThrow();
+    return request -> {
+      if (request.objectKey().isEmpty() || request.query().has("versionId")) {
+        return handler.handle(request);
+      }
+      // Conditions and ACLs concern the version that is read, so it is requested by its id.
+      var version = past.version(bucket.id(), request.key()).orElseThrow(request::noSuchKey);
+      var direct = request.withQuery(request.query().and("versionId", version.text()));
+      var _ = authorizer.authorize(direct, Access.toTarget(direct));
+      return handler.handle(direct);
+    };
   }
 
   /**

@@ -16,7 +16,7 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.SettingsChangedException;
-import ninebark.gateway.s3.parameter.ReplicaArchive;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Query;
 import ninebark.metadata.SettingsEpochs;
@@ -42,7 +42,7 @@ final class SmallUploads {
     return operation == S3Operation.PUT_OBJECT
         && exchange.hasBodyFraming()
         && exchange.bodyLength().orElse(Long.MAX_VALUE) <= Limits.INLINE_BYTES
-        && !headers.has(ReplicaArchive.EXTRACT);
+        && !headers.has(ObjectMetadata.EXTRACT);
   }
 
   /** Authorizes and runs a request. */

@@ -3,6 +3,7 @@ package ninebark.gateway.access;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.policy.Permissions;
 import ninebark.gateway.access.policy.Policy;
@@ -56,6 +57,23 @@ public final class Authorizer {
           conditions);
     }
 
+    /** Returns the request as the issuer of a federated user would send it; empty for others. */
+    private Optional<AccessRequest> ofIssuer() {
+      return principal instanceof Principal.Authenticated sender
+          ? sender
+              .issuer()
+              .map(
+                  user ->
+                      new AccessRequest(
+                          user,
+                          action,
+                          resource,
+                          bucket,
+                          object,
+                          user.holder().asSenderOf(conditions)))
+          : Optional.empty();
+    }
+
     /** Returns the same request with other values of conditions. */
     AccessRequest with(ConditionValues other) {
       return new AccessRequest(principal, action, resource, bucket, object, other);
@@ -97,6 +115,17 @@ public final class Authorizer {
 
   /** Decides an access request. */
   public static Decision decide(AccessRequest request) {
+    return withIssuer(request, Authorizer::decideForSender);
+  }
+
+  /** Decides for the sender and, if a federated user is allowed, also for its issuer. */
+  private static Decision withIssuer(
+      AccessRequest request, Function<AccessRequest, Decision> decide) {
+    var own = decide.apply(request);
+    return own instanceof Decision.Allow ? request.ofIssuer().map(decide).orElse(own) : own;
+  }
+
+  private static Decision decideForSender(AccessRequest request) {
     var denial =
         denialByAccounts(
             request, request.bucket().map(BucketAccess::controls).orElse(AccountControls.NONE));
@@ -195,6 +224,11 @@ public final class Authorizer {
    * @param controls limits of that account
    */
   public static Decision decide(
+      AccessRequest request, String owner, AccountControls controls, Policy keyPolicy) {
+    return withIssuer(request, each -> decideForSender(each, owner, controls, keyPolicy));
+  }
+
+  private static Decision decideForSender(
       AccessRequest request, String owner, AccountControls controls, Policy keyPolicy) {
     if (!(request.principal() instanceof Principal.Authenticated authenticated)) {
       return deny("because it is not signed");

@@ -137,6 +137,29 @@ public record S3Request(
         now);
   }
 
+  /** Returns the same request with other parameters. */
+  public S3Request withQuery(QueryParameters newQuery) {
+    return new S3Request(
+        operation,
+        requestId,
+        principal,
+        bucketName,
+        existingBucket,
+        objectKey,
+        newQuery,
+        headers,
+        payload,
+        memory,
+        origin,
+        now);
+  }
+
+  /** Returns a listing with this request's prefix, but no other parameter that policies test. */
+  public S3Request asListingOfPrefix() {
+    var prefix = query.first("prefix").map(text -> new QueryParameters.Parameter("prefix", text));
+    return withQuery(new QueryParameters(prefix.stream().toList()));
+  }
+
   public Bucket bucket() {
     return existingBucket.orElseThrow(S3Error.NO_SUCH_BUCKET::exception);
   }

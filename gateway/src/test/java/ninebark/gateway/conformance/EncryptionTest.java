@@ -94,6 +94,15 @@ class EncryptionTest {
   }
 
   @Test
+  void a_listing_has_no_metadata_that_needs_the_key_of_a_client() {
+    http.put("/encrypted/noted", "x", key(ALICE, "x-amz-meta-note: with-key"));
+
+    assertThat(http.get("/encrypted?metadata=true").text())
+        .contains("noted")
+        .doesNotContain("with-key");
+  }
+
+  @Test
   void an_object_with_a_clients_key_can_only_be_read_with_it() {
     var put = http.put("/encrypted/private", "secret", key(ALICE));
     assertThat(put.status()).isEqualTo(200);

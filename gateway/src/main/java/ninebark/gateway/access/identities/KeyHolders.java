@@ -89,7 +89,11 @@ public final class KeyHolders {
     if (holder instanceof User user) {
       var own = permissionsOf(account, user, session.permanentKey(), snapshot);
       if (!session.name().isEmpty()) {
-        return ofFederatedUser(account, session, limited(own, session.policies(), snapshot));
+        return ofFederatedUser(
+            account,
+            session,
+            ofUser(account, user, own),
+            limited(own, session.policies(), snapshot));
       }
       var within = session.policies().isEmpty() ? own : limited(own, session.policies(), snapshot);
       return withToken(ofUser(account, user, within), session);
@@ -116,6 +120,7 @@ public final class KeyHolders {
     return ofFederatedUser(
         account,
         session,
+        account.rootUser(),
         limited(new Permissions(List.of(everything), List.of()), session.policies(), snapshot));
   }
 
@@ -140,7 +145,7 @@ public final class KeyHolders {
   }
 
   private static KeyHolder ofFederatedUser(
-      Account account, Session session, Permissions permissions) {
+      Account account, Session session, KeyHolder issuer, Permissions permissions) {
     var arn = federatedArn(account.id().number(), session.name());
     return new KeyHolder(
         new Caller(account.names(), arn, arn, Optional.empty()),
@@ -149,7 +154,8 @@ public final class KeyHolders {
         session.tags(),
         Optional.of(session.origin()),
         Optional.of(permissions),
-        account.controls());
+        account.controls(),
+        Optional.of(withToken(issuer, session)));
   }
 
   private static KeyHolder ofDirectorySession(

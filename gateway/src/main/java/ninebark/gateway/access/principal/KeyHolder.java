@@ -2,8 +2,10 @@ package ninebark.gateway.access.principal;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.gateway.access.policy.Assumption;
 import ninebark.gateway.access.policy.Caller;
 import ninebark.gateway.access.policy.ConditionValues;
 import ninebark.gateway.access.policy.Permissions;
@@ -17,6 +19,8 @@ import ninebark.gateway.access.policy.Permissions;
  * @param token the origin of temporary credentials
  * @param permissions empty for the root user of an account, who may do everything in it
  * @param controls the limits of its account
+ * @param issuer the user who has requested the credentials of a federated user, and must be allowed
+ *     each access too
  */
 public record KeyHolder(
     Caller caller,
@@ -25,7 +29,11 @@ public record KeyHolder(
     Map<String, String> tags,
     Optional<Token> token,
     Optional<Permissions> permissions,
-    AccountControls controls) {
+    AccountControls controls,
+    Optional<KeyHolder> issuer) {
+
+  private static final String TAG_KEY = "aws:principaltag/";
+
   /**
    * The origin of temporary credentials.
    *
@@ -51,6 +59,73 @@ public record KeyHolder(
     tags = Map.copyOf(tags);
   }
 
+  /** Creates a holder who is no federated user. */
+  public KeyHolder(
+      Caller caller,
+      String id,
+      Optional<String> userName,
+      Map<String, String> tags,
+      Optional<Token> token,
+      Optional<Permissions> permissions,
+      AccountControls controls) {
+    this(caller, id, userName, tags, token, permissions, controls, Optional.empty());
+  }
+
+  /** Returns the ARN of the user or of the role; that of a role session would differ each time. */
+  public String principalArn() {
+    return caller.role().map(Caller.Role::arn).orElse(caller.arn());
+  }
+
+  /** Returns the value of {@code aws:PrincipalType}. */
+  public String type() {
+    if (caller.role().isPresent()) {
+      return "AssumedRole";
+    }
+    if (userName.isPresent()) {
+      return "User";
+    }
+    return permissions.isPresent() ? "FederatedUser" : "Account";
+  }
+
+  /**
+   * Returns the values of a condition key such as {@code aws:principaltag/team}.
+   *
+   * @param key in lower case
+   */
+  public List<String> tagValues(String key) {
+    var tagKey = key.substring(TAG_KEY.length());
+    return tags.entrySet().stream()
+        .filter(tag -> tag.getKey().toLowerCase(Locale.ROOT).equals(tagKey))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
+  /** Returns the values that a request of the same account would have if this holder sent it. */
+  public ConditionValues asSenderOf(ConditionValues request) {
+    return new ConditionValues() {
+      @Override
+      public List<String> of(String key) {
+        return switch (key) {
+          case "aws:principalarn" -> List.of(principalArn());
+          case "aws:principaltype" -> List.of(type());
+          case "aws:userid" -> List.of(id);
+          case "aws:username" -> userName.stream().toList();
+          default -> key.startsWith(TAG_KEY) ? tagValues(key) : request.of(key);
+        };
+      }
+
+      @Override
+      public boolean isUnknown(String key) {
+        return request.isUnknown(key);
+      }
+
+      @Override
+      public boolean assume(Assumption assumption) {
+        return request.assume(assumption);
+      }
+    };
+  }
+
   /**
    * Returns true if a condition of the holder's policies tests a key that begins with a prefix.
    *
@@ -62,6 +137,14 @@ public record KeyHolder(
 
   /** Evaluates the policies of the holder and its account, but not those of the resource. */
   public Permissions.Decision evaluate(String action, String resource, ConditionValues request) {
+    var own = evaluateOwn(action, resource, request);
+    return own instanceof Permissions.Decision.Allowed && issuer.isPresent()
+        ? issuer.get().evaluate(action, resource, issuer.get().asSenderOf(request))
+        : own;
+  }
+
+  private Permissions.Decision evaluateOwn(
+      String action, String resource, ConditionValues request) {
     return controls
         .denialOfUser(caller, action, resource, request)
         .or(() -> permissions.map(own -> own.evaluate(caller, action, resource, request)))

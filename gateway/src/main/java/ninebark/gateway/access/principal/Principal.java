@@ -1,5 +1,6 @@
 package ninebark.gateway.access.principal;
 
+import java.util.Optional;
 import ninebark.gateway.access.policy.Caller;
 import ninebark.metadata.AccountId;
 import ninebark.storagenode.ClientId;
@@ -26,7 +27,14 @@ public sealed interface Principal {
    * @param displayName name of the account
    */
   record Authenticated(AccountId account, String displayName, String accessKeyId, KeyHolder holder)
-      implements Principal {}
+      implements Principal {
+    /** Returns the user who has requested these credentials of a federated user. */
+    public Optional<Authenticated> issuer() {
+      return holder
+          .issuer()
+          .map(user -> new Authenticated(account, displayName, accessKeyId, user));
+    }
+  }
 
   /**
    * A service of the store that writes to buckets on behalf of a bucket.

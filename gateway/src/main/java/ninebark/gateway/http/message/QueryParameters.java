@@ -51,6 +51,13 @@ public final class QueryParameters {
     return parameters;
   }
 
+  /** Returns these parameters and one more. */
+  public QueryParameters and(String name, String value) {
+    var all = new ArrayList<>(parameters);
+    all.add(new Parameter(name, value));
+    return new QueryParameters(all);
+  }
+
   public boolean isEmpty() {
     return parameters.isEmpty();
   }

@@ -44,7 +44,6 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.gateway.access.policy.Caller;
 import ninebark.gateway.access.principal.KeyHolder;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.message.Headers;
@@ -75,7 +74,7 @@ import ninebark.storagenode.wire.AddressText;
 public enum ConditionKey {
   // The principal.
   PRINCIPAL_ACCOUNT("aws:PrincipalAccount", all(), authenticated(each -> each.account().number())),
-  PRINCIPAL_ARN("aws:PrincipalArn", all(), authenticated(ConditionKey::principalArn)),
+  PRINCIPAL_ARN("aws:PrincipalArn", all(), authenticated(each -> each.holder().principalArn())),
   PRINCIPAL_ORGANIZATION("aws:PrincipalOrgID", all(), optional(ConditionKey::organization)),
   PRINCIPAL_TYPE("aws:PrincipalType", all(), one(ConditionKey::principalType)),
   PRINCIPAL_TAG("aws:PrincipalTag/", all(), ConditionKey::principalTag),
@@ -548,32 +547,12 @@ public enum ConditionKey {
         .filter(id -> !id.isEmpty());
   }
 
-  /** Returns the ARN of the user or of the role; that of a role session would differ each time. */
-  private static String principalArn(Principal.Authenticated principal) {
-    return principal.caller().role().map(Caller.Role::arn).orElse(principal.caller().arn());
-  }
-
   private static String principalType(ConditionSource source) {
-    var holder = holder(source);
-    if (holder.isEmpty()) {
-      return "Anonymous";
-    }
-    if (holder.get().caller().role().isPresent()) {
-      return "AssumedRole";
-    }
-    if (holder.get().userName().isPresent()) {
-      return "User";
-    }
-    return holder.get().permissions().isPresent() ? "FederatedUser" : "Account";
+    return holder(source).map(KeyHolder::type).orElse("Anonymous");
   }
 
   private static List<String> principalTag(ConditionSource source, String key) {
-    var tagKey = key.substring(PRINCIPAL_TAG.label.length());
-    return holder(source).stream()
-        .flatMap(holder -> holder.tags().entrySet().stream())
-        .filter(tag -> lower(tag.getKey()).equals(tagKey))
-        .map(Map.Entry::getValue)
-        .toList();
+    return holder(source).map(holder -> holder.tagValues(key)).orElse(List.of());
   }
 
   /** Returns the values of a claim of the token with which the principal logged in. */

@@ -196,14 +196,14 @@ record CopyObject(Backend backend) implements Operation {
               + backend.limits().maxPutBytes());
     }
     if (!copy.replacesTags() && !info.tags().isEmpty()) {
-      copy.source().authorized(request, backend, S3Operation.GET_OBJECT_TAGGING);
+      copy.source().authorize(request, backend, S3Operation.GET_OBJECT_TAGGING, source);
     }
     var tags = tags(copy, info);
     if (!tags.isEmpty()) {
       authorizeTarget(ObjectTags.withTags(request, tags), S3Operation.PUT_OBJECT_TAGGING);
     }
     if (copy.copiesAnnotations() && info.annotationCount() > 0) {
-      copy.source().authorized(request, backend, S3Operation.GET_OBJECT_ANNOTATION);
+      copy.source().authorize(request, backend, S3Operation.GET_OBJECT_ANNOTATION, source);
       authorizeTarget(request, S3Operation.PUT_OBJECT_ANNOTATION);
     }
   }

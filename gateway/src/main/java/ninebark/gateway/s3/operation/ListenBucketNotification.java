@@ -4,6 +4,7 @@ import java.io.IOException;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.document.NotificationDocument;
+import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
@@ -15,6 +16,8 @@ import ninebark.gateway.s3.backend.Backend;
 record ListenBucketNotification(Backend backend) implements Operation {
   @Override
   public S3Response handle(S3Request request) throws IOException {
+    // Events name all objects below the prefix, as a listing does.
+    backend.authorizer().authorizeBucket(request.asListingOfPrefix(), S3Operation.LIST_OBJECTS_V2);
     var query = request.query();
     var events =
         query.all().stream()

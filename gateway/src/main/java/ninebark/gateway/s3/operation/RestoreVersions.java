@@ -79,7 +79,9 @@ record RestoreVersions(Backend backend) implements Operation {
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
-    backend.authorizer().authorizeBucket(request, S3Operation.LIST_OBJECT_VERSIONS);
+    backend
+        .authorizer()
+        .authorizeBucket(request.asListingOfPrefix(), S3Operation.LIST_OBJECT_VERSIONS);
     var document =
         RequestDocument.required(request, backend)
             .expect("RestoreVersions")
@@ -290,7 +292,9 @@ record RestoreVersions(Backend backend) implements Operation {
 
     private Command.DeleteObject deletion(ObjectKey key) throws IOException {
       var access = Access.as(S3Operation.DELETE_OBJECT, Optional.empty(), past.name(), key);
-      var bucket = backend.authorizer().authorize(request, access);
+      // The deletion has no precondition, so none of the request may satisfy a policy.
+      var deletion = request.forObject(key, Headers.EMPTY, Payload.NONE);
+      var bucket = backend.authorizer().authorize(deletion, access);
       return new Command.DeleteObject(
           bucket.id(), key, VersionSelector.CURRENT, new Precondition.None(), false);
     }

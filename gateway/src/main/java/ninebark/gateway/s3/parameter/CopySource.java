@@ -113,6 +113,20 @@ public record CopySource(
     return moment.isPresent() ? access.withAction(operation.pastAction()) : access;
   }
 
+  /** Authorizes {@code operation} on the version that was found. */
+  public void authorize(S3Request request, Backend backend, S3Operation operation, Found found)
+      throws IOException {
+    var access = access(operation, found.info());
+    var _ = backend.authorizer().authorize(request, access);
+    backend.authorizer().authorize(request, access, found.bucket(), found.info());
+  }
+
+  /** Returns the access of a direct request: one for the past names the version. */
+  private Access access(S3Operation operation, ObjectInfo found) {
+    var id = Optional.of(found.version().text()).filter(_ -> isVersioned());
+    return Access.as(operation, id, bucket, key);
+  }
+
   /** The object that is the source. */
   public record Found(Bucket bucket, ObjectInfo info) {
     /** Returns the source's version id; empty if its bucket was never versioned. */
@@ -163,7 +177,11 @@ public record CopySource(
 
   private Found check(S3Request request, Backend backend, Bucket from, ObjectInfo info)
       throws IOException {
-    backend.authorizer().authorize(request, access(S3Operation.GET_OBJECT), from, info);
+    var access = access(S3Operation.GET_OBJECT, info);
+    if (!access.version().equals(versionText())) {
+      var _ = backend.authorizer().authorize(request, access);
+    }
+    backend.authorizer().authorize(request, access, from, info);
     Conditions.checkCopySource(request.headers(), info.etag(), info.lastModified());
     if (backend.storageClasses().isArchived(info, request.now())) {
       throw S3Error.OBJECT_NOT_IN_ACTIVE_TIER.exception();

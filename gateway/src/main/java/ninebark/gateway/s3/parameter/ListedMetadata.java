@@ -3,6 +3,7 @@ package ninebark.gateway.s3.parameter;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.xml.XmlWriter;
@@ -10,7 +11,9 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.past.PastIndex;
 import ninebark.metadata.Header;
+import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
@@ -41,22 +44,33 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
     if (info.isEmpty()) {
       return;
     }
-    if (isReadable(S3Operation.HEAD_OBJECT, objectKey)) {
+    boolean isById =
+        version instanceof VersionSelector.Exactly || backend.index() instanceof PastIndex;
+    var id = Optional.of(info.get().version().text()).filter(_ -> isById);
+    if (isReadable(S3Operation.HEAD_OBJECT, id, info.get())) {
       writeHeaders(xml, Header.shown(info.get().headers()));
     }
-    if (!info.get().tags().isEmpty() && isReadable(S3Operation.GET_OBJECT_TAGGING, objectKey)) {
+    if (!info.get().tags().isEmpty()
+        && isReadable(S3Operation.GET_OBJECT_TAGGING, id, info.get())) {
       xml.text("UserTags", ObjectTags.toHeader(info.get().tags()));
     }
   }
 
-  private boolean isReadable(S3Operation operation, ObjectKey key) throws IOException {
+  /**
+   * Returns true if a request of its own would succeed.
+   *
+   * @param versionId empty if that request would name no version
+   */
+  private boolean isReadable(S3Operation operation, Optional<String> versionId, ObjectInfo info)
+      throws IOException {
+    var bucket = request.bucket();
+    var access = Access.as(operation, versionId, bucket.name().value(), info.key());
     try {
-      var name = request.bucket().name().value();
-      var _ =
-          backend
-              .authorizer()
-              .authorize(
-                  request, Access.as(operation, request.query().first("versionId"), name, key));
+      var _ = backend.authorizer().authorize(request, access);
+      backend.authorizer().authorize(request, access, bucket, info);
+      if (operation == S3Operation.HEAD_OBJECT) {
+        ObjectEncryption.checkCustomerKey(request, info.headers());
+      }
       return true;
     } catch (S3Exception denied) {
       return false;

@@ -17,6 +17,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.Lookup;
 import ninebark.metadata.Reply;
+import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Entry;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
@@ -68,13 +69,13 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
     return switch (query) {
       case Query.ListObjects list -> (R) new PastListing(index, list, moment).page();
       case Query.HeadObject(var bucket, var key, VersionSelector.Current()) -> {
-        var version = version(bucket, key);
+        var version = version(bucket, key).map(VersionSelector.Exactly::new);
         yield version.isEmpty()
             ? (R) new Lookup.NoSuchKey<>()
             : (R) index.query(new Query.HeadObject(bucket, key, version.get()));
       }
       case Query.ReadObject(var bucket, var key, VersionSelector.Current()) -> {
-        var version = version(bucket, key);
+        var version = version(bucket, key).map(VersionSelector.Exactly::new);
         yield version.isEmpty()
             ? (R) new Lookup.NoSuchKey<>()
             : (R) index.query(new Query.ReadObject(bucket, key, version.get()));
@@ -84,7 +85,7 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
   }
 
   /** Returns the version of a key that was current; empty if there was no object. */
-  private Optional<VersionSelector> version(BucketId bucket, ObjectKey key) throws IOException {
+  public Optional<VersionId> version(BucketId bucket, ObjectKey key) throws IOException {
     Optional<Position> position = Optional.empty();
     do {
       // The key itself comes before all others that begin with it.
@@ -95,7 +96,7 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
         }
         if (!modified(entry).isAfter(moment)) {
           return entry instanceof Entry.Version version
-              ? Optional.of(new VersionSelector.Exactly(version.id()))
+              ? Optional.of(version.id())
               : Optional.empty();
         }
       }

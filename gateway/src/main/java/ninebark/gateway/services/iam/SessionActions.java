@@ -357,6 +357,22 @@ final class SessionActions {
       Role role,
       String roleArn,
       String action) {
+    boolean isIssuerTrusted =
+        caller
+            .issuer()
+            .map(
+                user ->
+                    isTrusted(
+                        accounts,
+                        user,
+                        user.holder().asSenderOf(conditions),
+                        role,
+                        roleArn,
+                        action))
+            .orElse(true);
+    if (!isIssuerTrusted) {
+      return false;
+    }
     var decision = trustPolicy(role, caller).evaluate(caller.caller(), action, "", conditions);
     if (!(decision instanceof Policy.Decision.Allowed(var match))) {
       return false;
