@@ -203,12 +203,14 @@ public final class Gateway {
         new Origins(index, documents, secrets, config.limits().internal().originTimeout());
     var authorizer =
         new RequestAuthorizer(index, origins, documents, identities, new RecentRefusals());
+    var refusals = new RefusedDeliveries(clock);
     var bucketLogs =
         new BucketLogs(
             Counter.builder("ninebark.s3.bucketlogs.lost")
                     .description("Requests that are missing in access logs of buckets")
                     .register(registry)
-                ::increment);
+                ::increment,
+            refusals);
     var destinations = new Destinations(config.destinations(), identities);
     var watches = new ChangeWatches(index);
     var replicationTargets = new ReplicationTargets(index, secrets, kmsKeys::nameElsewhere);
@@ -302,7 +304,6 @@ public final class Gateway {
             server.address().getPort(),
             clock);
     var keyMaintenance = kmsKeys.maintenance(clock);
-    var refusals = new RefusedDeliveries(clock);
     var writes = new ServiceWrites(index, authorizer, handlers);
     var inventories = new InventoryWorker(index, writes, refusals, clock);
     var logDelivery =
@@ -404,7 +405,7 @@ public final class Gateway {
     return recorder.runningReads();
   }
 
-  /** Returns the access logs and inventories that their target buckets refuse. */
+  /** Returns the access logs and inventories that are refused by their targets or incomplete. */
   public List<String> refusedDeliveries() {
     return refusals.recent();
   }

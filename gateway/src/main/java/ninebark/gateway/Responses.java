@@ -66,12 +66,16 @@ record Responses(
         }
         exchange.respond(head(accessRecord, response.status(), response.headers()), bytes);
       }
-      case S3Response.Body.Live(var writer) -> {
-        var out =
-            exchange.stream(
-                head(accessRecord, response.status(), response.headers()), OptionalLong.empty());
-        writer.write(bytes -> out.write(ByteBuffer.wrap(bytes)));
-        out.finish();
+      case S3Response.Body.Live(var writer, var onEnd) -> {
+        try {
+          var out =
+              exchange.stream(
+                  head(accessRecord, response.status(), response.headers()), OptionalLong.empty());
+          writer.write(bytes -> out.write(ByteBuffer.wrap(bytes)));
+          out.finish();
+        } finally {
+          onEnd.run();
+        }
       }
       case S3Response.Body.Streamed streamed ->
           asClient(

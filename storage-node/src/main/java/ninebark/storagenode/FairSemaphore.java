@@ -33,6 +33,11 @@ public final class FairSemaphore {
 
   /** Waits until its client's turn comes and the permits are free. */
   public void acquire(long permits) throws InterruptedException {
+    acquire(ClientId.current(), permits);
+  }
+
+  /** Waits for the turn of another client than that of this thread. */
+  public void acquire(ClientId client, long permits) throws InterruptedException {
     if (permits > permitCount) {
       throw new IllegalArgumentException(
           permits + " permits requested, the semaphore has " + permitCount);
@@ -40,7 +45,6 @@ public final class FairSemaphore {
     if (tryAcquire(permits)) {
       return;
     }
-    var client = ClientId.current();
     var waiter = new Waiter(permits);
     lock.lock();
     try {
@@ -56,6 +60,16 @@ public final class FairSemaphore {
         throw new InterruptedException();
       }
     }
+  }
+
+  /** Waits in spite of interrupts; the thread is marked as interrupted afterwards. */
+  public void acquireUninterruptibly(long permits) {
+    var _ =
+        Uninterruptibly.await(
+            () -> {
+              acquire(permits);
+              return permits;
+            });
   }
 
   /** Takes permits if they are free and no request waits. */

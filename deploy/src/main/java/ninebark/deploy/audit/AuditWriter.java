@@ -11,8 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.deploy.audit.AuditFiles.Counted;
@@ -20,6 +20,7 @@ import ninebark.deploy.audit.AuditFormat.Head;
 import ninebark.gateway.record.audit.AuditEvent;
 import ninebark.gateway.record.audit.AuditEvent.Decision;
 import ninebark.gateway.record.audit.AuditLog;
+import ninebark.storagenode.FairShares;
 import ninebark.storagenode.Uninterruptibly;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditWriter implements AuditLog, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuditWriter.class);
-  private static final int MAX_QUEUED = 10_000;
+  private static final int MAX_QUEUED_PER_ACCOUNT = 10_000;
   private static final int MAX_BATCH = 500;
   private static final Duration MERGE_TIME = Duration.ofMinutes(1);
 
@@ -44,7 +45,8 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
 
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-  private final BlockingQueue<AuditEvent> queue = new ArrayBlockingQueue<>(MAX_QUEUED);
+  private final BlockingQueue<AuditEvent> queue = new LinkedBlockingQueue<>();
+  private final FairShares room = new FairShares(MAX_QUEUED_PER_ACCOUNT);
   private final AtomicLong lost = new AtomicLong();
   private final AuditFiles files;
   private final Duration closeTimeout;
@@ -109,9 +111,17 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
 
   @Override
   public void add(AuditEvent event) {
-    if (!queue.offer(event)) {
+    if (room.tryTake(accountOf(event), 1)) {
+      queue.add(event);
+    } else {
       lose(1);
     }
+  }
+
+  /** Returns the account in the principal's ARN; empty for anonymous and refused signatures. */
+  private static String accountOf(AuditEvent event) {
+    var fields = event.principal().split(":", 6);
+    return fields.length == 6 ? fields[4] : "";
   }
 
   private static long lastLine(AuditFiles files) {
@@ -141,6 +151,7 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
         if (first != null) {
           events.add(first);
           queue.drainTo(events, MAX_BATCH - 1);
+          events.forEach(event -> room.release(accountOf(event), 1));
         }
         write(lines(events));
       } catch (InterruptedException closed) {

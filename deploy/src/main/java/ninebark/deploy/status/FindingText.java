@@ -203,7 +203,7 @@ enum FindingText {
   DELIVERY_REFUSED(
       Level.WARNING,
       "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",
-      "correct the policy of the target bucket"),
+      "correct the policy of the target bucket; if lines are dropped, limit the rate of the account"),
   MIGRATING(
       Level.OK,
       "the migration of {a bucket} from another store is not finished: {photos}",

@@ -14,18 +14,20 @@ import java.util.function.Predicate;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.storagenode.FairShares;
 
 /**
  * The server access logs of buckets, until they are stored in their target buckets. Their memory is
- * bounded: lines that do not fit are lost. Threads: safe.
+ * bounded: lines that exceed the share of the bucket's account are dropped. Threads: safe.
  */
 public final class BucketLogs {
-  private static final int MAX_BYTES = 16 << 20;
+  private static final int MAX_BYTES_PER_ACCOUNT = 16 << 20;
   private static final int BATCH_BYTES = 1 << 20;
 
   private final IntConsumer onLoss;
+  private final RefusedDeliveries report;
   private final Map<Key, Collected> collected = new HashMap<>();
-  private int bytes;
+  private final FairShares memory = new FairShares(MAX_BYTES_PER_ACCOUNT);
 
   private record Key(BucketId bucket, LocalDate day) {}
 
@@ -54,8 +56,10 @@ public final class BucketLogs {
 
   /**
    * @param onLoss gets the number of lost lines
+   * @param report gets the buckets whose lines are dropped
    */
-  public BucketLogs(IntConsumer onLoss) {
+  public BucketLogs(IntConsumer onLoss, RefusedDeliveries report) {
+    this.report = report;
     this.onLoss = onLoss;
   }
 
@@ -84,7 +88,8 @@ public final class BucketLogs {
   }
 
   private synchronized void add(Bucket bucket, Instant received, String lines) {
-    if (bytes + lines.length() > MAX_BYTES) {
+    if (!memory.tryTake(bucket.owner().value(), lines.length())) {
+      report.dropped(bucket.name().value());
       countLoss(lines);
       return;
     }
@@ -92,7 +97,6 @@ public final class BucketLogs {
     var log = collected.computeIfAbsent(key, _ -> new Collected(bucket, received));
     log.bucket = bucket;
     log.lines.append(lines);
-    bytes += lines.length();
   }
 
   /** Removes and returns all logs that are long, or began at this time ago or earlier. */
@@ -107,7 +111,7 @@ public final class BucketLogs {
       var log = next.getValue();
       if (isDue.test(log)) {
         due.add(new Batch(log.bucket, next.getKey().day(), log.since, log.lines.toString()));
-        bytes -= log.lines.length();
+        memory.release(log.bucket.owner().value(), log.lines.length());
         logs.remove();
       }
     }

@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The access logs and inventories that their target buckets refused recently. Threads: safe.
+ * The access logs and inventories that their target buckets refused recently, and the access logs
+ * that dropped lines. Threads: safe.
  *
  * <p>Each attempt that fails counts for half an hour, because a log or inventory may have ended.
  */
@@ -30,7 +31,18 @@ public final class RefusedDeliveries {
    * @param delivery such as "the access log of bucket photos"
    */
   public synchronized void refused(String delivery, String target, String reason) {
-    refusals.put(delivery, new Refusal(clock.instant(), "bucket " + target + ": " + reason));
+    refusals.put(
+        delivery,
+        new Refusal(clock.instant(), "cannot be stored in bucket " + target + ": " + reason));
+  }
+
+  /** Records that a line did not fit into the memory for access logs. */
+  synchronized void dropped(String bucket) {
+    refusals.put(
+        "requests to bucket " + bucket,
+        new Refusal(
+            clock.instant(),
+            "are missing in its access log: its account had more lines than the gateway can hold"));
   }
 
   /** Records an attempt that succeeded. */
@@ -43,7 +55,7 @@ public final class RefusedDeliveries {
     var oldest = clock.instant().minus(MEMORY);
     refusals.values().removeIf(refusal -> refusal.at().isBefore(oldest));
     return refusals.entrySet().stream()
-        .map(each -> each.getKey() + " cannot be stored in " + each.getValue().reason())
+        .map(each -> each.getKey() + " " + each.getValue().reason())
         .toList();
   }
 }

@@ -24,8 +24,12 @@ public record S3Response(int status, Headers headers, Body body) {
      */
     record Streamed(long length, RangeReader content, Optional<Content> stored) implements Body {}
 
-    /** A body of unknown length, which may go on as long as the client listens. */
-    record Live(LiveWriter writer) implements Body {}
+    /**
+     * A body of unknown length, which may go on as long as the client listens.
+     *
+     * @param onEnd runs once, also if the client has gone before the writer is called
+     */
+    record Live(LiveWriter writer, Runnable onEnd) implements Body {}
 
     /** Writes a live body, and returns at its end. */
     interface LiveWriter {

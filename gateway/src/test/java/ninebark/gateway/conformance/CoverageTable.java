@@ -6,6 +6,7 @@ import java.lang.reflect.Proxy;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -25,6 +26,7 @@ import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.record.BucketLogs;
+import ninebark.gateway.record.RefusedDeliveries;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
@@ -73,7 +75,7 @@ final class CoverageTable {
                 () -> new UploadId("0".repeat(32)),
                 DayLength.ONE_DAY,
                 (bucket, version) -> {},
-                new BucketLogs(_ -> {}),
+                new BucketLogs(_ -> {}, new RefusedDeliveries(InstantSource.system())),
                 new Destinations(Map.of(), unused(StoredDestinations.class)),
                 new ChangeWatches(index),
                 new ReplicationTargets(index, new SecretBox(new byte[32]), arn -> arn),

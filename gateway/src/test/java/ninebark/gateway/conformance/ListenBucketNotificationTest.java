@@ -18,6 +18,7 @@ import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.gateway.protocol.request.S3Operation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -53,26 +54,45 @@ class ListenBucketNotificationTest {
   }
 
   private Stream<JsonNode> lines(String query) throws IOException, InterruptedException {
+    var response = open(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "/watched", query);
+    assertThat(response.statusCode()).isEqualTo(200);
+    return response.body().map(JSON::readTree);
+  }
+
+  private HttpResponse<Stream<String>> open(String key, String secret, String path, String query)
+      throws IOException, InterruptedException {
     var host = "127.0.0.1:" + store.port();
     var signed =
-        new Signer(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "us-east-1")
+        new Signer(key, secret, "us-east-1")
             .sign(
                 "GET",
-                "/watched",
+                path,
                 QueryParameters.parse(query, 10).orElseThrow(),
                 Headers.builder().add("host", host).build(),
                 Sha256.hex(new byte[0]),
                 Instant.now())
             .headers();
-    var request = HttpRequest.newBuilder(URI.create("http://" + host + "/watched?" + query));
+    var request = HttpRequest.newBuilder(URI.create("http://" + host + path + "?" + query));
     for (int i = 0; i < signed.count(); i++) {
       if (!signed.name(i).equals("host")) {
         request.header(signed.name(i), signed.value(i));
       }
     }
-    var response = client.send(request.build(), HttpResponse.BodyHandlers.ofLines());
-    assertThat(response.statusCode()).isEqualTo(200);
-    return response.body().map(JSON::readTree);
+    return client.send(request.build(), HttpResponse.BodyHandlers.ofLines());
+  }
+
+  @Test
+  @Tag("gate")
+  void an_account_with_all_the_watches_that_it_gets_leaves_some_for_others() throws Exception {
+    TestBuckets.make(SignedHttp.other(store), "greedy");
+    int opened = 0;
+    while (opened < 1000
+        && open(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY, "/greedy", ALL).statusCode()
+            == 200) {
+      opened++;
+    }
+    assertThat(opened).isEqualTo(200);
+    assertThat(lines(ALL).findFirst()).isPresent();
   }
 
   private static String summary(JsonNode line) {

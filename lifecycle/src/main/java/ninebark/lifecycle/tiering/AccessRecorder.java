@@ -9,7 +9,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
@@ -21,6 +22,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.TieringConfig;
+import ninebark.storagenode.FairShares;
 import ninebark.storagenode.background.BackgroundLoop;
 
 /**
@@ -33,18 +35,23 @@ import ninebark.storagenode.background.BackgroundLoop;
  * <p>Threads: safe; one of its own writes to the index. Closing it writes the rest.
  */
 public final class AccessRecorder implements AutoCloseable {
-  /** The most versions whose accesses a gateway remembers until the index has them. */
+  /**
+   * The most versions of one account whose accesses a gateway remembers until the index has them.
+   */
   private static final int MAX_COUNT = 100_000;
 
   private static final int HOURS_PER_DAY = 24;
   private static final int BATCH = 1_000;
 
   private final Index index;
-  private final int maxCount;
+  private final FairShares room;
   private final DayLength day;
   private final Duration hour;
   private final InstantSource clock;
-  private final Set<Access> pending = ConcurrentHashMap.newKeySet();
+
+  /** Each with the account whose share it takes. */
+  private final Map<Access, String> pending = new ConcurrentHashMap<>();
+
   private final Counter dropped;
   private final BackgroundLoop loop;
 
@@ -57,7 +64,7 @@ public final class AccessRecorder implements AutoCloseable {
   AccessRecorder(
       Index index, int maxCount, DayLength day, InstantSource clock, MeterRegistry meters) {
     this.index = index;
-    this.maxCount = maxCount;
+    room = new FairShares(maxCount);
     this.day = day;
     this.clock = clock;
     hour = Duration.ofMillis(Math.max(1, day.length().toMillis() / HOURS_PER_DAY));
@@ -65,7 +72,7 @@ public final class AccessRecorder implements AutoCloseable {
         Counter.builder("ninebark.tiering.accesses.dropped")
             .description("Reads not recorded because too many versions were read within an hour")
             .register(meters);
-    Gauge.builder("ninebark.tiering.accesses.pending", pending, Set::size)
+    Gauge.builder("ninebark.tiering.accesses.pending", pending, Map::size)
         .description("Versions whose reads are not yet recorded in the index")
         .register(meters);
     loop = new BackgroundLoop("access-recorder", hour, () -> {}, this::flushHourly);
@@ -81,9 +88,9 @@ public final class AccessRecorder implements AutoCloseable {
         || !isNews(version, clock.instant())) {
       return;
     }
-    if (pending.size() < maxCount) {
-      pending.add(new Access(bucket, version.key(), version.version()));
-    } else {
+    var owner = version.owner().value();
+    var access = new Access(bucket, version.key(), version.version());
+    if (pending.computeIfAbsent(access, _ -> room.tryTake(owner, 1) ? owner : null) == null) {
       dropped.increment();
     }
   }
@@ -104,7 +111,7 @@ public final class AccessRecorder implements AutoCloseable {
   /** Writes all collected reads to the index. Those that fail are written the next time. */
   public void flush() throws IOException {
     var batch = new ArrayList<Access>(BATCH);
-    for (var access : pending) {
+    for (var access : pending.keySet()) {
       batch.add(access);
       if (batch.size() == BATCH) {
         flush(batch);
@@ -123,7 +130,9 @@ public final class AccessRecorder implements AutoCloseable {
                       new Command.RecordAccess(
                           access.bucket(), access.key(), access.version(), halfLife))
               .toList());
-      batch.forEach(pending::remove);
+      for (var access : batch) {
+        Optional.ofNullable(pending.remove(access)).ifPresent(owner -> room.release(owner, 1));
+      }
       batch.clear();
     }
   }

@@ -3,6 +3,7 @@ package ninebark.gateway.access.identities;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -38,6 +39,8 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +68,10 @@ public final class Identities
 
   private final Accounts configured;
   private final Index index;
+
+  /** Changes conflict with each other, so accounts take turns instead of racing. */
+  private final FairSemaphore writer = new FairSemaphore(1);
+
   private final SecretBox secrets;
   private final Copies copies;
   private final InstantSource clock;
@@ -353,6 +360,7 @@ public final class Identities
    */
   public <T> T change(AccountId account, Function<IdentityDraft, T> action) throws IOException {
     return commit(
+        new ClientId(account.value(), ""),
         base -> {
           var draft = new IdentityDraft(base, account.number());
           var result = action.apply(draft);
@@ -372,30 +380,59 @@ public final class Identities
    * committed meanwhile.
    */
   <T> T commit(Function<IdentitySnapshot, Change<T>> action) throws IOException {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      var _ = refresh();
-      var base = current.snapshot;
-      var change = action.apply(base);
-      if (change.documents.isEmpty()) {
-        return change.result;
-      }
-      var documents = new HashMap<>(change.documents);
-      documents.putAll(SharedIdentity.times(base, change.documents, secrets, clock.instant()));
-      var rootKeys = base.rootKeys().with(secrets, clock.instant());
-      if (!rootKeys.equals(base.rootKeys())) {
-        documents.putIfAbsent(RootKeyHistory.ROW, Optional.of(IamResourceFormat.encode(rootKeys)));
-      }
-      var reply = index.submit(new Command.ChangeIdentities(base.epoch(), documents));
-      if (reply instanceof Reply.ChangeIdentities.Changed(long epoch)) {
-        if (base.epoch() > 0) { // The first change only has the root key's fingerprint.
-          copy(epoch, documents);
+    return commit(ClientId.current(), action);
+  }
+
+  private <T> T commit(ClientId client, Function<IdentitySnapshot, Change<T>> action)
+      throws IOException {
+    var _ = refresh();
+    var base = current.snapshot;
+    var change = action.apply(base);
+    if (change.documents.isEmpty()) {
+      return change.result;
+    }
+    try {
+      writer.acquire(client, 1);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted before the identities were changed");
+    }
+    try {
+      for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+        if (base.epoch() != epoch()) {
+          base = current.snapshot;
+          change = action.apply(base);
         }
-        var _ = refresh(epoch);
-        enforceQuotas(documents.keySet());
-        return change.result;
+        if (change.documents.isEmpty() || trySubmit(base, change.documents)) {
+          return change.result;
+        }
+        var _ = refresh();
       }
+    } finally {
+      writer.release(1);
     }
     throw S3Error.SLOW_DOWN.exception();
+  }
+
+  /** Returns false if another gateway has changed the identities since the snapshot. */
+  private boolean trySubmit(IdentitySnapshot base, Map<String, Optional<String>> changed)
+      throws IOException {
+    var documents = new HashMap<>(changed);
+    documents.putAll(SharedIdentity.times(base, changed, secrets, clock.instant()));
+    var rootKeys = base.rootKeys().with(secrets, clock.instant());
+    if (!rootKeys.equals(base.rootKeys())) {
+      documents.putIfAbsent(RootKeyHistory.ROW, Optional.of(IamResourceFormat.encode(rootKeys)));
+    }
+    if (!(index.submit(new Command.ChangeIdentities(base.epoch(), documents))
+        instanceof Reply.ChangeIdentities.Changed(long epoch))) {
+      return false;
+    }
+    if (base.epoch() > 0) { // The first change only has the root key's fingerprint.
+      copy(epoch, documents);
+    }
+    var _ = refresh(epoch);
+    enforceQuotas(documents.keySet());
+    return true;
   }
 
   /**

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.s3.feed.Slots.Turn;
@@ -22,6 +21,8 @@ import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -182,7 +183,11 @@ final class Delivery {
   private boolean takeTurn(SendingWindow window, boolean isFirst)
       throws IOException, InterruptedException {
     var slot = nextSlots();
-    slot.acquire();
+    if (!slot.tryAcquire(1)) {
+      // Accounts take turns, however many buckets each has.
+      var owner = index.findBucket(recipient.bucket()).map(bucket -> bucket.owner().value());
+      slot.acquire(new ClientId(owner.orElse(""), ""), 1);
+    }
     try {
       var feeds = new ArrayList<>(prepareTurn());
       if (isFirst) {
@@ -200,18 +205,18 @@ final class Delivery {
         return true;
       }
       // The changes in the window still take the memory that the slots limit.
-      while (slot.hasQueuedThreads() && window.isSending() && isBackgroundLeader.getAsBoolean()) {
+      while (slot.hasWaiters() && window.isSending() && isBackgroundLeader.getAsBoolean()) {
         window.await(true);
         noteProgress(feeds, window);
       }
       return false;
     } finally {
-      slot.release();
+      slot.release(1);
     }
   }
 
   /** Returns the slots of which the next turn needs one. */
-  private Semaphore nextSlots() {
+  private FairSemaphore nextSlots() {
     return consumers
         .storeOfCopy(recipient.name())
         .map(store -> slots.of(store, nextTurnOfCopy()))

@@ -2,11 +2,11 @@ package ninebark.gateway.s3.feed;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import ninebark.storagenode.FairSemaphore;
 
 /** Limits the buckets whose changes are sent to one receiver at the same time. Threads: safe. */
 final class Slots {
-  private final Map<Key, Semaphore> semaphores = new ConcurrentHashMap<>();
+  private final Map<Key, FairSemaphore> semaphores = new ConcurrentHashMap<>();
 
   /** The kinds of turns. Each has slots of its own, so that short turns wait for no long ones. */
   enum Turn {
@@ -29,8 +29,8 @@ final class Slots {
    *
    * @param receiver a destination of notifications, or another store with all of its buckets
    */
-  Semaphore of(String receiver, Turn turn) {
+  FairSemaphore of(String receiver, Turn turn) {
     return semaphores.computeIfAbsent(
-        new Key(receiver, turn), _ -> new Semaphore(turn.slotCount, true));
+        new Key(receiver, turn), _ -> new FairSemaphore(turn.slotCount));
   }
 }

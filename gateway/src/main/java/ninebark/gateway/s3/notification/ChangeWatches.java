@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.document.NotificationDocument.Rule;
@@ -20,13 +19,15 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.FairShares;
 
 /**
  * Clients that watch the changes of buckets. Each has a thread, which reads the change feed.
  * Threads: safe.
  */
 public final class ChangeWatches implements AutoCloseable {
-  private static final int MAX_WATCHES = 200;
+  private static final int MAX_WATCHES_PER_ACCOUNT = 200;
   private static final int BATCH_COUNT = 200;
   private static final long INTERVAL_MILLIS = 250;
 
@@ -37,7 +38,7 @@ public final class ChangeWatches implements AutoCloseable {
   private static final long MAX_NANOS = Duration.ofHours(1).toNanos();
 
   private final Index index;
-  private final Semaphore free = new Semaphore(MAX_WATCHES);
+  private final FairShares watches = new FairShares(MAX_WATCHES_PER_ACCOUNT);
   private final CountDownLatch closed = new CountDownLatch(1);
 
   public ChangeWatches(Index index) {
@@ -103,8 +104,10 @@ public final class ChangeWatches implements AutoCloseable {
       throw S3Error.NO_SUCH_BUCKET.with("BucketName", bucket.name().value());
     }
     var feeds = index.query(new Query.FindFeeds(bucket.id()));
-    if (!free.tryAcquire()) {
-      throw S3Error.SLOW_DOWN.because("too many clients watch buckets at this gateway");
+    // The client's account, so that strangers cannot use up the share of a public bucket's owner.
+    var account = ClientId.current().account();
+    if (!watches.tryTake(account, 1)) {
+      throw S3Error.SLOW_DOWN.because("too many clients of this account watch buckets");
     }
     return new Body.Live(
         out -> {
@@ -113,10 +116,9 @@ public final class ChangeWatches implements AutoCloseable {
           } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the server is stopping");
-          } finally {
-            free.release();
           }
-        });
+        },
+        () -> watches.release(account, 1));
   }
 
   /** Ends all responses. Their clients continue at another gateway. */

@@ -3,11 +3,12 @@ package ninebark.gateway.s3.operation;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.request.Conditions;
@@ -22,6 +23,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.FairShares;
 
 /**
  * PUT /bucket/key?renameObject. S3 supports it for directory buckets, Ninebark for all buckets. The
@@ -138,21 +140,16 @@ final class RenameObject implements Operation {
    * process only: a retry at another gateway or after a restart is a new rename. Threads: safe.
    */
   private static final class ClientTokens {
-    private static final int MAX_REMEMBERED = 10_000;
+    private static final int MAX_REMEMBERED_PER_ACCOUNT = 10_000;
     private static final int MAX_CHARS = 64;
 
     record Token(AccountId account, String text) {}
 
-    private final Map<Token, Command.RenameObject> remembered =
-        Collections.synchronizedMap(
-            new LinkedHashMap<>() {
-              private static final long serialVersionUID = 1L;
+    private final FairShares room = new FairShares(MAX_REMEMBERED_PER_ACCOUNT);
 
-              @Override
-              protected boolean removeEldestEntry(Map.Entry<Token, Command.RenameObject> eldest) {
-                return size() > MAX_REMEMBERED;
-              }
-            });
+    /** The tokens of each account, the oldest first. */
+    private final Map<AccountId, SequencedMap<String, Command.RenameObject>> remembered =
+        new HashMap<>();
 
     static Token token(S3Request request, String text) {
       if (text.isEmpty()
@@ -171,16 +168,24 @@ final class RenameObject implements Operation {
      *
      * @throws ninebark.gateway.http.error.S3Exception if it was used for another one
      */
-    boolean isRepeat(Token token, Command.RenameObject command) {
-      var previous = Optional.ofNullable(remembered.get(token));
+    synchronized boolean isRepeat(Token token, Command.RenameObject command) {
+      var previous = Optional.ofNullable(of(token.account()).get(token.text()));
       if (previous.isPresent() && !previous.get().equals(command)) {
         throw S3Error.IDEMPOTENCY_PARAMETER_MISMATCH.exception();
       }
       return previous.isPresent();
     }
 
-    void remember(Token token, Command.RenameObject command) {
-      remembered.put(token, command);
+    private SequencedMap<String, Command.RenameObject> of(AccountId account) {
+      return remembered.computeIfAbsent(account, _ -> new LinkedHashMap<>());
+    }
+
+    /** Remembers a token; if there is no room, in place of the oldest one of the same account. */
+    synchronized void remember(Token token, Command.RenameObject command) {
+      var own = of(token.account());
+      if (own.put(token.text(), command) == null && !room.tryTake(token.account().value(), 1)) {
+        own.pollFirstEntry();
+      }
     }
   }
 }

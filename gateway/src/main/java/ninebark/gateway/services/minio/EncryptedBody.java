@@ -9,13 +9,13 @@ import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
+import ninebark.storagenode.FairSemaphore;
 import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
 
@@ -54,7 +54,7 @@ final class EncryptedBody {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** Argon2id takes 64 MiB of memory, so it runs for one request at a time. */
-  private static final Semaphore ARGON2 = new Semaphore(1, true);
+  private static final FairSemaphore ARGON2 = new FairSemaphore(1);
 
   private EncryptedBody() {}
 
@@ -165,13 +165,13 @@ final class EncryptedBody {
             .withSalt(salt)
             .build();
     var derived = new byte[KEY_BYTES];
-    ARGON2.acquireUninterruptibly();
+    ARGON2.acquireUninterruptibly(1);
     try {
       var generator = new Argon2BytesGenerator();
       generator.init(parameters);
       generator.generateBytes(secretKey.getBytes(StandardCharsets.UTF_8), derived);
     } finally {
-      ARGON2.release();
+      ARGON2.release(1);
     }
     return derived;
   }

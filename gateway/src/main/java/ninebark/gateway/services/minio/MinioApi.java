@@ -23,6 +23,7 @@ import ninebark.gateway.s3.replication.SharedSettings;
 import ninebark.gateway.services.iam.IamApi;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
 import ninebark.metadata.Index;
+import ninebark.storagenode.ClientId;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -175,7 +176,8 @@ public final class MinioApi {
             identities,
             request.now(),
             new AtomicBoolean());
-    var response = endpoint.serve(call);
+    var response =
+        ScopedValue.where(ClientId.CURRENT, caller.client()).call(() -> endpoint.serve(call));
     call.requireAuthorized();
     return response;
   }
