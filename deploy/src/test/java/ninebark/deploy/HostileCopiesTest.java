@@ -84,6 +84,18 @@ class HostileCopiesTest {
     assertThat(status("marked")).isEqualTo(ReplicationStatus.FAILED);
   }
 
+  @Test
+  void a_key_that_is_too_long_for_the_backup_delays_no_other() throws Exception {
+    var key = "k".repeat(1024);
+    var version =
+        here.putObject(r -> r.bucket(BUCKET).key(key), RequestBody.fromString("x")).versionId();
+    Await.await(TIMEOUT, () -> status(key) == ReplicationStatus.FAILED);
+    here.deleteObject(r -> r.bucket(BUCKET).key(key).versionId(version));
+    here.putObject(r -> r.bucket(BUCKET).key("later"), RequestBody.fromString("x"));
+
+    awaitCopies("later");
+  }
+
   private static ReplicationStatus status(String key) {
     return here.headObject(r -> r.bucket(BUCKET).key(key)).replicationStatus();
   }

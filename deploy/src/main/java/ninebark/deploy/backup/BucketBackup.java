@@ -52,6 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class BucketBackup implements Consumer {
   private static final Logger LOG = LoggerFactory.getLogger(BucketBackup.class);
   private static final int KEYS_IN_PARALLEL = 8;
+  private static final int BAD_REQUEST = 400;
   private static final int NOT_FOUND = 404;
   private static final int PRECONDITION_FAILED = 412;
 
@@ -243,8 +244,15 @@ public final class BucketBackup implements Consumer {
   /** Returns the versions of a key in the backup without delete markers, newest first. */
   private List<ListedVersion> copies(ObjectKey key) throws IOException, InterruptedException {
     var name = form.prefix() + key.value();
-    return new KeyListing(folder.store(), folder.bucket(), name, true)
-        .nextKey().stream().filter(copy -> !copy.isMarker() && copy.key().equals(name)).toList();
+    try {
+      return new KeyListing(folder.store(), folder.bucket(), name, true)
+          .nextKey().stream().filter(copy -> !copy.isMarker() && copy.key().equals(name)).toList();
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() == BAD_REQUEST && isImpossible(key)) {
+        return List.of();
+      }
+      throw refused;
+    }
   }
 
   private KeptVersion describe(ObjectKey key, ListedVersion copy)
@@ -361,10 +369,21 @@ public final class BucketBackup implements Consumer {
           new ListedVersion(key.value(), ListedVersion.NO_ID, false, "", 0, Instant.EPOCH, "");
       return Optional.of(KeptVersion.of(copy, head));
     } catch (S3Client.RefusedException missing) {
-      if (missing.status() == NOT_FOUND) {
+      if (missing.status() == NOT_FOUND || (missing.status() == BAD_REQUEST && isImpossible(key))) {
         return Optional.empty();
       }
       throw missing;
+    }
+  }
+
+  /** Returns true if the other store takes no such key. Its response to HEAD has no reason. */
+  private boolean isImpossible(ObjectKey key) throws IOException, InterruptedException {
+    var firstByte = Headers.builder().add("range", "bytes=0-0").build();
+    try {
+      var _ = folder.store().send("GET", path(key), firstByte, BodyHandlers.discarding());
+      return false;
+    } catch (S3Client.RefusedException refused) {
+      return IMPOSSIBLE.contains(refused.code());
     }
   }
 

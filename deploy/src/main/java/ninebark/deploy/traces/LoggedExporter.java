@@ -11,8 +11,12 @@ import ninebark.gateway.http.client.AddressRule;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs once when a collector stops accepting spans, and once when it accepts them again. */
-record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean failing)
+/**
+ * Logs once when a collector stops accepting spans, and once when it accepts them again.
+ *
+ * @param host of the collector; the rest of its address may be secret
+ */
+record LoggedExporter(SpanExporter exporter, String host, AtomicBoolean failing)
     implements SpanExporter {
   private static final Logger LOG = LoggerFactory.getLogger(LoggedExporter.class);
 
@@ -21,7 +25,7 @@ record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean fail
       java.util.logging.Logger.getLogger("io.opentelemetry");
 
   LoggedExporter(SpanExporter exporter, String endpoint) {
-    this(exporter, endpoint, new AtomicBoolean());
+    this(exporter, URI.create(endpoint).getHost(), new AtomicBoolean());
     LIBRARY.setLevel(java.util.logging.Level.OFF);
   }
 
@@ -35,10 +39,10 @@ record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean fail
             if (failed) {
               LOG.warn(
                   "traces are lost: {} does not accept them: {}",
-                  endpoint,
+                  host,
                   String.valueOf(result.getFailureThrowable()));
             } else {
-              LOG.info("{} accepts traces again", endpoint);
+              LOG.info("{} accepts traces again", host);
             }
           }
         });
@@ -46,7 +50,7 @@ record LoggedExporter(SpanExporter exporter, String endpoint, AtomicBoolean fail
 
   private CompletableResultCode send(Collection<SpanData> spans) {
     try {
-      var _ = AddressRule.DECLARED.resolve(URI.create(endpoint).getHost());
+      var _ = AddressRule.DECLARED.resolve(host);
     } catch (IOException refused) {
       return CompletableResultCode.ofExceptionalFailure(refused);
     }
