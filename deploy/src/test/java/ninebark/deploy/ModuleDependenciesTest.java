@@ -160,7 +160,7 @@ class ModuleDependenciesTest {
     assertThat(usersOf(type -> CONNECTING.matcher(type.getName()).matches()))
         .containsExactlyInAnyOrderElementsOf(
             Stream.concat(checkers.keySet().stream(), withinCluster.stream()).toList());
-    assertThat(CLASSES.get(AddressRule.class).getMethod("resolve", String.class).getCallsOfSelf())
+    assertThat(CLASSES.get(AddressRule.class).getMethodCallsToSelf())
         .extracting(call -> call.getOriginOwner().getSimpleName())
         .containsAll(checkers.values());
   }

@@ -25,9 +25,8 @@ public final class AdminConnection implements AutoCloseable {
   private static final int PERMANENT_REDIRECT = 308;
   private static final String BUNDLE_VARIABLE = "AWS_CA_BUNDLE";
 
-  /** Documents are held several times while they are parsed, so they get a part of the heap. */
-  private static final int MAX_RESPONSE_BYTES =
-      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 16 << 20, 1 << 30);
+  /** The longest response of an admin page is a support bundle. */
+  private static final int MAX_RESPONSE_BYTES = 128 << 20;
 
   private final WebClient client;
   private volatile URI endpoint;
@@ -45,6 +44,16 @@ public final class AdminConnection implements AutoCloseable {
    *     AWS_CA_BUNDLE} names, or those of the JDK
    */
   public static AdminConnection open(URI endpoint, Optional<Path> authorities) throws IOException {
+    return open(endpoint, authorities, MAX_RESPONSE_BYTES);
+  }
+
+  /**
+   * Prepares a connection with another limit.
+   *
+   * @param maxBytes of all responses together that are received at the same time
+   */
+  public static AdminConnection open(URI endpoint, Optional<Path> authorities, int maxBytes)
+      throws IOException {
     var tls = Optional.<SSLContext>empty();
     var file =
         authorities.or(() -> Optional.ofNullable(System.getenv(BUNDLE_VARIABLE)).map(Path::of));
@@ -56,7 +65,7 @@ public final class AdminConnection implements AutoCloseable {
       tls = Optional.of(context(AuthorityTrust.read(file.get())));
     }
     return new AdminConnection(
-        new WebClient(AddressRule.DECLARED, tls, CONNECT_TIMEOUT, MAX_RESPONSE_BYTES), endpoint);
+        new WebClient(AddressRule.DECLARED, tls, CONNECT_TIMEOUT, maxBytes), endpoint);
   }
 
   /**

@@ -45,6 +45,10 @@ public final class S3Client implements AutoCloseable {
   /** Time until a response has arrived, which includes the transfer of the request's body. */
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
+  /** Documents are held several times while they are parsed, so they get a part of the heap. */
+  private static final int MAX_RESPONSE_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 16 << 20, 1 << 30);
+
   private static final String UNSIGNED = "UNSIGNED-PAYLOAD";
   private static final Set<Integer> TEMPORARY = Set.of(429, 500, 502, 503, 504);
   private static final Pattern REGION = Pattern.compile("<Region>([a-z0-9-]{1,64})</Region>");
@@ -158,7 +162,7 @@ public final class S3Client implements AutoCloseable {
     this.timeout = timeout;
     this.endpoint = endpoint;
     this.key = key;
-    this.connection = AdminConnection.open(endpoint, authorities);
+    this.connection = AdminConnection.open(endpoint, authorities, MAX_RESPONSE_BYTES);
     this.common = Headers.EMPTY;
     this.learned = new Learned(new Signer(key.accessKeyId(), key.secret(), "us-east-1"));
   }

@@ -50,7 +50,7 @@ record LoggedExporter(SpanExporter exporter, String host, AtomicBoolean failing)
 
   private CompletableResultCode send(Collection<SpanData> spans) {
     try {
-      var _ = AddressRule.DECLARED.resolve(host);
+      AddressRule.DECLARED.check(host);
     } catch (IOException refused) {
       return CompletableResultCode.ofExceptionalFailure(refused);
     }

@@ -140,7 +140,7 @@ public final class LdapDirectory {
     options.setSSLSocketVerifier(new HostNameSSLSocketVerifier(true));
     var url = new LDAPURL(config.url());
     try {
-      var _ = AddressRule.DECLARED.resolve(url.getHost());
+      AddressRule.DECLARED.check(url.getHost());
     } catch (IOException refused) {
       throw new LDAPException(ResultCode.CONNECT_ERROR, refused.getMessage(), refused);
     }

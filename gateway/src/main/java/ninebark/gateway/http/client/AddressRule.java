@@ -11,7 +11,8 @@ import ninebark.gateway.http.message.IpRange;
 
 /**
  * The addresses that a connection may reach, by the person who has chosen its host. Every
- * connection to a server outside the cluster passes {@link #resolve}. Threads: safe.
+ * connection to a server outside the cluster passes {@link #check} or {@link #resolve}. Threads:
+ * safe.
  */
 public enum AddressRule {
   /** For hosts that the store's owner has named: all but the metadata services of clouds. */
@@ -48,6 +49,22 @@ public enum AddressRule {
 
   private static List<IpRange> ranges(String... texts) {
     return Stream.of(texts).map(text -> IpRange.parse(text).orElseThrow()).toList();
+  }
+
+  /**
+   * Checks a host that a library will resolve again, from the cache that this look-up has filled.
+   *
+   * @throws IOException if any of its addresses is not allowed
+   */
+  public void check(String host) throws IOException {
+    try {
+      var _ = resolve(host);
+    } catch (UnknownHostException unknown) {
+      // A proxy may know a declared name. Otherwise the library reports it.
+      if (this == PUBLIC) {
+        throw unknown;
+      }
+    }
   }
 
   /**

@@ -68,8 +68,7 @@ public final class WebClient implements AutoCloseable {
       throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
     var built = request.timeout(timeout).build();
-    // The JDK's client resolves the name again, from the cache that this look-up has filled.
-    var _ = addresses.resolve(built.uri().getHost());
+    addresses.check(built.uri().getHost());
     try (var body = new LimitedBody<>(handler, freeBytes, maxBytes)) {
       var head = client.send(built, body);
       return new Response<>(

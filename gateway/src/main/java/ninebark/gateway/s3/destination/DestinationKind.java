@@ -7,7 +7,6 @@ import static ninebark.gateway.s3.destination.DestinationKind.Part.SECRET;
 import static ninebark.gateway.s3.destination.DestinationKind.Part.TOPIC;
 import static ninebark.gateway.s3.destination.DestinationKind.Part.USER;
 
-import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -120,11 +119,7 @@ enum DestinationKind {
   /** Loads the client library and connects. */
   DestinationClient open(DestinationConfig config) throws Exception {
     for (var host : config.hosts()) {
-      try {
-        var _ = AddressRule.DECLARED.resolve(host);
-      } catch (UnknownHostException _) {
-        // The library reports it, or uses another server of the list.
-      }
+      AddressRule.DECLARED.check(host);
     }
     return opening.open(config);
   }

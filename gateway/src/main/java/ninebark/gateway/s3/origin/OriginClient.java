@@ -460,7 +460,7 @@ final class OriginClient {
                 "UNSIGNED-PAYLOAD",
                 Instant.now())
             .headers();
-    var _ = AddressRule.DECLARED.resolve(uri.getHost());
+    AddressRule.DECLARED.check(uri.getHost());
     var connection = (HttpURLConnection) uri.toURL().openConnection();
     if (connection instanceof HttpsURLConnection secure) {
       tls.ifPresent(secure::setSSLSocketFactory);
