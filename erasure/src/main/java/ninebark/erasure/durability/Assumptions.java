@@ -53,7 +53,7 @@ public record Assumptions(
         Optional.empty(),
         FailureRate.perYear(0),
         Optional.empty(),
-        new Fleet(1e9, 1));
+        new Fleet(1e9, 1, 300));
   }
 
   /**

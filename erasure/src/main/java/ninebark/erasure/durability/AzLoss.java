@@ -46,11 +46,18 @@ public record AzLoss(
    * losses before the AZ is repaired.
    */
   public double oneAzPerYear(AzLayout layout, StripeProcess process) {
+    return oneAzPerYear(layout, process, 1);
+  }
+
+  /** Returns the yearly rate of the AZ losses that destroy at least one of so many groups. */
+  double oneAzPerYear(AzLayout layout, StripeProcess process, double groups) {
     double loss = 0;
     for (int az = 0; az < layout.azCount(); az++) {
+      double fatal = 0;
       for (var stratum : process.strata()) {
-        loss += perAz.perYear() * stratum.share() * fatalBeforeRepaired(layout, az, stratum);
+        fatal += stratum.share() * fatalBeforeRepaired(layout, az, stratum);
       }
+      loss += perAz.perYear() * Combinatorics.atLeastOnce(fatal, groups);
     }
     return loss;
   }
@@ -79,16 +86,7 @@ public record AzLoss(
   private double withoutPriority(
       Redundancy redundancy, List<Integer> lost, StripeProcess.Stratum shards) {
     double years = JulianYear.yearsIn(repair) + shards.repairYears();
-    double p = -Math.expm1(-shards.lossPerYear() * years);
-    int alive = redundancy.n() - lost.stream().mapToInt(Integer::intValue).sum();
-    double chance = 0;
-    for (int more = 1; more <= alive; more++) {
-      chance +=
-          redundancy.fatalPatterns(lost, more)
-              * Math.pow(p, more)
-              * Math.exp((alive - more) * Math.log1p(-p));
-    }
-    return chance;
+    return LossPatterns.undecodable(redundancy, lost, -Math.expm1(-shards.lossPerYear() * years));
   }
 
   /**

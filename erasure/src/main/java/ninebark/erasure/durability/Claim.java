@@ -32,9 +32,38 @@ public record Claim(
     return Nines.ofYearlyLoss(lossPerStripeYear);
   }
 
-  /** Returns the yearly loss per object. An object is lost if any of its stripes is lost. */
+  /**
+   * Returns the yearly rate of the events that destroy at least one of so many placement groups.
+   * Disks and the floor destroy one group at a time; the loss of AZs or of many nodes may destroy
+   * many at once.
+   */
+  private double lossOfAny(double groups) {
+    var a = assumptions;
+    double azs =
+        a.layout()
+            .map(
+                it ->
+                    a.azLoss().oneAzPerYear(it, a.stripe(), groups) + a.azLoss().twoAzsPerYear(it))
+            .orElse(0.0);
+    double nodes = a.massFailure().map(it -> it.perYear(a.redundancy(), groups)).orElse(0.0);
+    return groups * (devices.lossPerYear() + a.floor().perYear()) + azs + nodes;
+  }
+
+  /** Returns the yearly loss per object. An object is lost with any group that holds a stripe. */
   public double lossPerObjectYear() {
-    return assumptions.fleet().stripesPerObject() * lossPerStripeYear;
+    double groups = assumptions.fleet().groupsOfAnObject();
+    return groups == 1 ? lossPerStripeYear : lossOfAny(groups);
+  }
+
+  /** Returns how often the fleet loses any data, in events per year. */
+  public double lossEventsPerYear() {
+    return lossOfAny(assumptions.fleet().groupsInUse());
+  }
+
+  /** Returns how much one such event destroys: the mean number of objects. */
+  public double objectsLostPerEvent() {
+    double events = lossEventsPerYear();
+    return events == 0 ? 0 : assumptions.fleet().objectCount() * lossPerObjectYear() / events;
   }
 
   public Nines ninesPerObject() {
@@ -164,11 +193,13 @@ public record Claim(
     lines.add(
         new Line(
             "fleet",
-            "%s objects of %s stripe%s"
+            "%s objects of %s stripe%s, in %s placement group%s"
                 .formatted(
                     Figures.number(a.fleet().objectCount()),
                     Figures.number(a.fleet().stripesPerObject()),
-                    a.fleet().stripesPerObject() == 1 ? "" : "s")));
+                    a.fleet().stripesPerObject() == 1 ? "" : "s",
+                    Figures.number(a.fleet().groupCount()),
+                    a.fleet().groupCount() == 1 ? "" : "s")));
     return lines;
   }
 
@@ -229,12 +260,13 @@ public record Claim(
             "per object",
             "%s nines, %s lost per year"
                 .formatted(ninesPerObject(), Figures.scientific(lossPerObjectYear()))));
+    lines.add(new Line("how often", "the fleet loses data " + Figures.onceIn(lossEventsPerYear())));
     lines.add(
         new Line(
-            "fleet",
-            "%s objects lost per year, %s"
+            "how much",
+            "%s objects each time; the mean is %s objects per year"
                 .formatted(
-                    Figures.number(objectsLostPerYear()), Figures.onceIn(objectsLostPerYear()))));
+                    Figures.number(objectsLostPerEvent()), Figures.number(objectsLostPerYear()))));
     assumptions
         .massFailure()
         .ifPresent(

@@ -142,17 +142,19 @@ public record DurabilityExplanation(List<Step> steps) {
                 .formatted(
                     e(exact(process)), ExactChain.orClosedForm(code).estimate(process).note()));
       }
+      double windows = new FixedWindow(FixedWindow.Count.POISSON).estimate(process).lossPerYear();
+      double exact = exact(process);
       step(
-          "Independent failures, fixed windows of T (too low)",
+          "Independent failures, fixed windows of T (an approximation)",
           "P(more than t losses in one window) / T",
-          "L = %s per year, too low by a factor of %s"
+          "L = %s per year, %s"
               .formatted(
-                  e(new FixedWindow(FixedWindow.Count.POISSON).estimate(process).lossPerYear()),
-                  n(
-                      exact(process)
-                          / new FixedWindow(FixedWindow.Count.POISSON)
-                              .estimate(process)
-                              .lossPerYear())));
+                  e(windows),
+                  windows <= exact
+                      ? "too low by a factor of %s: it misses losses that straddle two windows"
+                          .formatted(n(exact / windows))
+                      : "too high by a factor of %s: it counts any t+1 failures, also two of one disk"
+                          .formatted(n(windows / exact))));
     }
 
     private static double exact(StripeProcess process) {
@@ -262,15 +264,15 @@ public record DurabilityExplanation(List<Step> steps) {
           "%s = %s per stripe and year = %s nines"
               .formatted(terms, e(claim.lossPerStripeYear()), claim.ninesPerStripe()));
       step(
-          "The fleet",
-          "objects x stripes per object x L",
-          "%s x %s x %s = %s objects per year, %s"
+          "The fleet: how often, and how much",
+          "groups in use x L, but one event for all groups that an AZ or many nodes destroy together",
+          "%s groups: %s events per year, %s; each destroys %s of %s objects"
               .formatted(
-                  n(a.fleet().objectCount()),
-                  n(a.fleet().stripesPerObject()),
-                  e(claim.lossPerStripeYear()),
-                  n(claim.objectsLostPerYear()),
-                  Figures.onceIn(claim.objectsLostPerYear())));
+                  n(a.fleet().groupsInUse()),
+                  e(claim.lossEventsPerYear()),
+                  Figures.onceIn(claim.lossEventsPerYear()),
+                  n(claim.objectsLostPerEvent()),
+                  n(a.fleet().objectCount())));
     }
   }
 }

@@ -68,7 +68,7 @@ public final class Figures {
       return String.format(Locale.ROOT, "%,.0f", value);
     }
     int decimals = Math.max(0, 2 - (int) Math.floor(Math.log10(size)));
-    String text = String.format(Locale.ROOT, "%." + decimals + "f", value);
+    String text = String.format(Locale.ROOT, "%,." + decimals + "f", value);
     return text.contains(".") ? text.replaceFirst("\\.?0+$", "") : text;
   }
 
@@ -77,7 +77,7 @@ public final class Figures {
     if (perYear == 0) {
       return "never in this model";
     }
-    if (perYear >= 1) {
+    if (perYear > 1) {
       return "once in " + duration(JulianYear.ofYears(1 / perYear));
     }
     return "once in " + number(1 / perYear) + " years";

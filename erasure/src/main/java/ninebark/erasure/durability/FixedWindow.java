@@ -5,8 +5,9 @@ import java.time.Duration;
 /**
  * Backblaze's method (2018): divide the year into windows of one repair time, and compute the
  * probability of more than {@code m} losses within a window. It misses losses that straddle two
- * windows, so its result is too low. The factor is about {@code (m+1) prod(1-i/n)} for the Poisson
- * count and {@code m+1} for the binomial one.
+ * windows, so its result is too low for most codes. The factor is about {@code (m+1) prod(1-i/n)}
+ * for the Poisson count and {@code m+1} for the binomial one. The Poisson count also lets one disk
+ * fail twice, which makes it too high for few shards.
  *
  * <p>Counts only the number of losses, so it is limited to codes that survive any {@code m} losses.
  */
@@ -46,7 +47,8 @@ public record FixedWindow(Count count) implements Model {
                         .perYear();
               };
     }
-    return new Estimate(loss, "fixed windows; misses losses that straddle two windows, so too low");
+    return new Estimate(
+        loss, "fixed windows; an approximation that misses losses that straddle two windows");
   }
 
   @Override

@@ -1,16 +1,36 @@
 package ninebark.erasure.durability;
 
 /**
- * The amount of stored data, which converts a loss per stripe into a loss per object and per fleet.
+ * The stored data and its placement groups. Stripes of one group share their disks, so they are
+ * lost together: the groups decide how often data is lost, the objects only how much.
+ *
+ * <p>Source: Greenan, Plank and Wylie, "Mean time to meaningless", HotStorage 2010.
  */
-public record Fleet(double objectCount, double stripesPerObject) {
+public record Fleet(double objectCount, double stripesPerObject, double groupCount) {
   public Fleet {
-    if (!(objectCount > 0) || !(stripesPerObject > 0)) {
+    if (!(objectCount >= 1 && stripesPerObject >= 1 && groupCount >= 1)
+        || Double.isInfinite(objectCount * stripesPerObject * groupCount)) {
       throw new IllegalArgumentException(
-          "a fleet needs more than 0 objects and more than 0 stripes per object, found "
-              + objectCount
-              + " and "
-              + stripesPerObject);
+          "objects, stripes per object and placement groups: found %s, %s and %s, expected at least 1 of each"
+              .formatted(objectCount, stripesPerObject, groupCount));
     }
+  }
+
+  /** Returns the expected number of groups that hold a stripe of one object. */
+  public double groupsOfAnObject() {
+    return groupsHolding(stripesPerObject, groupCount);
+  }
+
+  /** Returns the expected number of groups that hold any stripe. */
+  public double groupsInUse() {
+    return groupsHolding(objectCount * stripesPerObject, groupCount);
+  }
+
+  /**
+   * Returns the expected number of groups that hold at least one of the stripes, if each stripe
+   * lies in a random group: {@code G (1 - (1 - 1/G)^stripes)}.
+   */
+  public static double groupsHolding(double stripes, double groups) {
+    return stripes == 1 ? 1 : groups * Combinatorics.atLeastOnce(1 / groups, stripes);
   }
 }

@@ -33,6 +33,25 @@ final class LossPatterns {
     return ways;
   }
 
+  /**
+   * Returns the probability that a stripe cannot be decoded, if besides the lost shards each other
+   * one is missing with probability {@code p}.
+   */
+  static double undecodable(Redundancy redundancy, List<Integer> lost, double p) {
+    if (!redundancy.decodable(lost) || p >= 1) {
+      return 1;
+    }
+    int alive = redundancy.n() - lost.stream().mapToInt(Integer::intValue).sum();
+    double chance = 0;
+    for (int more = 1; more <= alive; more++) {
+      chance +=
+          redundancy.fatalPatterns(lost, more)
+              * Math.pow(p, more)
+              * Math.exp((alive - more) * Math.log1p(-p));
+    }
+    return Math.min(1, chance);
+  }
+
   /** Returns the largest number of further losses that is never fatal. */
   static int toleratedMore(Redundancy redundancy, List<Integer> lost) {
     int alive = redundancy.n() - lost.stream().mapToInt(Integer::intValue).sum();

@@ -17,11 +17,17 @@ public record MassFailure(FailureRate events, int deadNodes, PlacementGroups gro
     return events.perYear() * groups.groupLost(redundancy, deadNodes);
   }
 
+  /** Returns the yearly rate of the events that destroy at least one of so many groups. */
+  double perYear(Redundancy redundancy, double groupCount) {
+    return events.perYear()
+        * Combinatorics.atLeastOnce(groups.groupLost(redundancy, deadNodes), groupCount);
+  }
+
   /**
    * Returns the yearly probability that any group of the fleet is lost, which grows with the number
    * of groups.
    */
   public double anyPerYear(Redundancy redundancy) {
-    return Nines.probabilityWithinAYear(events.perYear() * groups.anyLost(redundancy, deadNodes));
+    return Nines.probabilityWithinAYear(perYear(redundancy, groups.groupCount()));
   }
 }

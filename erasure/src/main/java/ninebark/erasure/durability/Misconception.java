@@ -268,13 +268,23 @@ public record Misconception(String name, String argument, String fault, List<Cla
   private static Misconception perObject() {
     return new Misconception(
         "per-object",
-        "Eleven nines: we will never lose an object.",
-        "Eleven nines are per object and year. Multiply by the number of objects, and by stripes"
-            + " per object.",
+        "Eleven nines and a billion objects: we lose one object in a hundred years.",
+        "That is only the mean. The objects of a placement group share their disks and are lost"
+            + " together. The number of groups decides how often data is lost, and how much: a"
+            + " rare loss of millions of objects has the same mean.",
         List.of(
-            new Claim.Line("1e9 objects at 1e-11", Figures.onceIn(1e9 * 1e-11)),
-            new Claim.Line("1e12 objects at 1e-11", Figures.onceIn(1e12 * 1e-11)),
-            new Claim.Line("1e12 objects of 100 stripes", Figures.onceIn(1e12 * 100 * 1e-11))));
+            lostTogether("1e9 objects at 1e-11, in 1 group", 1),
+            lostTogether("in 300 groups", 300),
+            lostTogether("in 1e9 groups of one object", 1e9)));
+  }
+
+  private static Claim.Line lostTogether(String name, double groups) {
+    double objects = 1e9 / groups;
+    return new Claim.Line(
+        name,
+        "%s, %s object%s each time"
+            .formatted(
+                Figures.onceIn(groups * 1e-11), Figures.number(objects), objects == 1 ? "" : "s"));
   }
 
   private static Misconception twiceThreeNines() {

@@ -236,7 +236,7 @@ public sealed interface Redundancy {
 
   /**
    * Parses {@code rs:6,2}, {@code RS(6,2)}, {@code 17+3}, {@code 3x}, {@code lrc:12,2,2}, {@code
-   * azlrc:12,3,6}, .
+   * azlrc:12,3,6}.
    */
   static Redundancy parse(String text) {
     var match = Spelling.TEXT.matcher(text.strip());

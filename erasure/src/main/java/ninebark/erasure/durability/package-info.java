@@ -7,6 +7,9 @@
  * ninebark.erasure.durability.StripeProcess}) and the methods ({@link
  * ninebark.erasure.durability.Model}).
  *
+ * <p>Availability, the share of the time in which a read works, starts at {@link
+ * ninebark.erasure.durability.RequestPath}.
+ *
  * <p>Uses the JDK alone. Independent of data, disks, clusters and output formats.
  *
  * <p>A year has 8,766 hours. Nines are {@code -log10} of the probability of loss per stripe and

@@ -33,7 +33,7 @@ class ClaimTest {
               new MassFailure(FailureRate.perYear(0.01), 6, new PlacementGroups(300, 300)))
           .withFloor(FailureRate.perYear(1e-9))
           .withAcknowledgement(new Acknowledgement(PLAIN.redundancy(), 8))
-          .withFleet(new Fleet(1e9, 4));
+          .withFleet(new Fleet(1e9, 4, 300));
 
   @Test
   void each_step_of_the_waterfall_can_only_go_down() {
@@ -74,12 +74,39 @@ class ClaimTest {
         .doesNotContain(Claim.IMPLAUSIBLE);
   }
 
+  private static Claim fleet(Assumptions assumptions, double stripes, double groups) {
+    return Claim.of(assumptions.withFleet(new Fleet(1e9, stripes, groups)), new ExactChain());
+  }
+
   @Test
-  void an_object_of_four_stripes_is_lost_four_times_as_often_and_the_fleet_a_billion_times_that() {
-    var claim = Claim.of(EVERYTHING, new ExactChain());
-    assertThat(claim.lossPerObjectYear()).isEqualTo(4 * claim.lossPerStripeYear());
-    assertThat(claim.objectsLostPerYear() / (1e9 * claim.lossPerObjectYear()))
-        .isBetween(0.999999, 1.000001);
+  void an_object_is_lost_as_often_as_the_groups_that_hold_its_stripes() {
+    double stripe = fleet(PLAIN, 1, 1).lossPerStripeYear();
+    assertThat(fleet(PLAIN, 4, 1).lossPerObjectYear()).isEqualTo(stripe);
+    assertThat(fleet(PLAIN, 2, 2).lossPerObjectYear())
+        .isCloseTo(1.5 * stripe, withinPercentage(1e-9));
+    assertThat(fleet(PLAIN, 4, 1e12).lossPerObjectYear())
+        .isCloseTo(4 * stripe, withinPercentage(1e-6));
+  }
+
+  @Test
+  void more_groups_lose_data_more_often_and_less_of_it_with_the_same_mean() {
+    var one = fleet(PLAIN, 1, 1);
+    var many = fleet(PLAIN, 1, 1000);
+    assertThat(one.lossEventsPerYear()).isEqualTo(one.lossPerStripeYear());
+    assertThat(one.objectsLostPerEvent()).isCloseTo(1e9, withinPercentage(1e-9));
+    assertThat(many.lossEventsPerYear())
+        .isCloseTo(1000 * one.lossEventsPerYear(), withinPercentage(1e-9));
+    assertThat(many.objectsLostPerEvent()).isCloseTo(1e6, withinPercentage(1e-9));
+    assertThat(many.objectsLostPerYear()).isEqualTo(one.objectsLostPerYear());
+  }
+
+  @Test
+  void a_fatal_az_loss_is_one_event_that_destroys_all_groups() {
+    var claim =
+        fleet(PLAIN.withAzLoss(AzLayout.even(PLAIN.redundancy(), 1), EVERYTHING.azLoss()), 50, 300);
+    assertThat(claim.lossEventsPerYear()).isCloseTo(1e-4, withinPercentage(1e-6));
+    assertThat(claim.lossPerObjectYear()).isCloseTo(1e-4, withinPercentage(1e-6));
+    assertThat(claim.objectsLostPerEvent()).isCloseTo(1e9, withinPercentage(1e-6));
   }
 
   @Test
