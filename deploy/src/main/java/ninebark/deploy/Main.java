@@ -15,6 +15,7 @@ import ninebark.deploy.diagnose.DiagnoseCommand;
 import ninebark.deploy.disk.DiskCommand;
 import ninebark.deploy.disk.NodeCommand;
 import ninebark.deploy.disk.RebalanceCommand;
+import ninebark.deploy.durability.AvailabilityCommand;
 import ninebark.deploy.durability.DurabilityCommand;
 import ninebark.deploy.events.EventsCommand;
 import ninebark.deploy.explain.ExplainCommand;
@@ -75,6 +76,7 @@ public final class Main implements Runnable {
           StatusCommand.class,
           Bench.class,
           DurabilityCommand.class,
+          AvailabilityCommand.class,
           ScrubCommand.class,
           DiskCommand.class,
           NodeCommand.class,

@@ -212,6 +212,37 @@ final class BrowserPage implements AutoCloseable {
                 input.get("result").get("objectId").stringValue()));
   }
 
+  /** Gives the page a screen of this size, in pixels. */
+  void resize(int width, int height) throws Exception {
+    var _ =
+        send(
+            "Emulation.setDeviceMetricsOverride",
+            Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+  }
+
+  /** Presses and releases Tab, Enter or ArrowRight. */
+  void key(String name) throws Exception {
+    int code = Map.of("Tab", 9, "Enter", 13, "ArrowRight", 39).get(name);
+    var text = name.equals("Enter") ? "\r" : "";
+    for (var type : List.of("keyDown", "keyUp")) {
+      var _ =
+          send(
+              "Input.dispatchKeyEvent",
+              Map.of("type", type, "key", name, "windowsVirtualKeyCode", code, "text", text));
+    }
+  }
+
+  /** Presses Tab until an element has the focus. */
+  void tabTo(String selector) throws Exception {
+    for (int presses = 0; presses < 200; presses++) {
+      key("Tab");
+      if (run("return document.activeElement.matches(`" + selector + "`);").asBoolean()) {
+        return;
+      }
+    }
+    throw new AssertionError("Tab does not reach " + selector);
+  }
+
   /** Forgets all files that the browser has kept, so that the next page is as slow as the first. */
   void clearCache() throws Exception {
     var _ = send("Network.clearBrowserCache", Map.of());

@@ -40,7 +40,8 @@ final class AssumptionOptions {
   @Option(
       names = "--afr",
       paramLabel = "PERCENT",
-      description = "Failures per hundred disk-years. Default: ${DEFAULT-VALUE}.")
+      converter = PercentConverter.class,
+      description = "Failures per hundred disk-years, as 1.6 or 1.6%%. Default: ${DEFAULT-VALUE}.")
   private double afr = 1.6;
 
   @Option(
@@ -127,6 +128,13 @@ final class AssumptionOptions {
   private Duration scrub = Duration.ofDays(14);
 
   @Option(
+      names = "--corruption-repair",
+      paramLabel = "TIME",
+      converter = TimeSpanConverter.class,
+      description = "Time to repair a corrupt shard that a scrub has found. Default: 0.")
+  private Duration corruptionRepair = Duration.ZERO;
+
+  @Option(
       names = "--az-loss-rate",
       paramLabel = "RATE",
       description =
@@ -160,7 +168,8 @@ final class AssumptionOptions {
 
   @Option(
       names = "--groups",
-      description = "Placement groups in the fleet, for --lost-nodes. Default: 300.")
+      description =
+          "Placement groups in the fleet. The stripes of a group are lost together. Default: 300.")
   private double groups = 300;
 
   @Option(
@@ -188,7 +197,9 @@ final class AssumptionOptions {
   @Option(names = "--objects", description = "Objects stored. Default: 1e9.")
   private double objects = 1e9;
 
-  @Option(names = "--stripes", description = "Stripes per object. Default: 1.")
+  @Option(
+      names = "--stripes",
+      description = "Stripes per object, each in a random placement group. Default: 1.")
   private double stripes = 1;
 
   /** Returns the assumptions for one scheme. {@code fallbackAz} applies without {@code --az}. */
@@ -199,8 +210,9 @@ final class AssumptionOptions {
     var assumptions =
         Assumptions.of(redundancy, FailureRate.ofAfrPercent(afr), repairTime())
             .withOrder(order, spread())
-            .withLatent(new LatentCorruption(FailureRate.perYear(corruption), scrub, Duration.ZERO))
-            .withFleet(new Fleet(objects, stripes))
+            .withLatent(
+                new LatentCorruption(FailureRate.perYear(corruption), scrub, corruptionRepair))
+            .withFleet(new Fleet(objects, stripes, groups))
             .withFloor(FailureRate.perYear(floor));
     if (batch.isPresent()) {
       assumptions = assumptions.withBatches(batch(batch.get()));
@@ -291,7 +303,8 @@ final class AssumptionOptions {
         bandwidth.map(ByteSize::bytes).orElse(20_000_000L));
   }
 
-  private static AzLayout layout(Redundancy redundancy, String text) {
+  /** Reads the value of {@code --az}. */
+  static AzLayout layout(Redundancy redundancy, String text) {
     if (text.strip().matches("[1-9]\\d{0,2}")) {
       return AzLayout.even(redundancy, Integer.parseInt(text.strip()));
     }

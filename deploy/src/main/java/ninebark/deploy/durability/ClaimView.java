@@ -20,10 +20,13 @@ record ClaimView(
     String scheme,
     double bytesPerByte,
     int toleratedLosses,
+    int shardsReadPerRepair,
     Optional<List<Integer>> shardsPerAz,
     double missingHours,
     Loss perStripe,
     Loss perObject,
+    double lossEventsPerYear,
+    double objectsLostPerEvent,
     double objectsLostPerYear,
     Map<String, String> inputs,
     List<String> counted,
@@ -47,6 +50,7 @@ record ClaimView(
   record Calculation(
       ClaimView claim,
       List<MethodResult> estimates,
+      Optional<Loss> firstYear,
       Optional<List<DurabilityExplanation.Step>> explanation) {}
 
   record MethodResult(String method, double lossPerYear, Estimate details) {
@@ -68,10 +72,13 @@ record ClaimView(
         assumptions.redundancy().label(),
         assumptions.redundancy().overhead(),
         assumptions.redundancy().tolerance(),
+        assumptions.redundancy().repairReads(),
         assumptions.layout().map(AzLayout::shardsPerAz),
         JulianYear.hoursIn(assumptions.meanTimeToRepair()),
         Loss.of(claim.lossPerStripeYear(), claim.ninesPerStripe()),
         Loss.of(claim.lossPerObjectYear(), claim.ninesPerObject()),
+        claim.lossEventsPerYear(),
+        claim.objectsLostPerEvent(),
         claim.objectsLostPerYear(),
         inputs,
         claim.counted(),

@@ -28,6 +28,7 @@ import ninebark.erasure.durability.Misconception;
 import ninebark.erasure.durability.Model;
 import ninebark.erasure.durability.Redundancy;
 import ninebark.erasure.durability.RepairBudget;
+import ninebark.erasure.durability.RequestPath;
 import ninebark.erasure.durability.Waterfall;
 import ninebark.gateway.services.admin.AdminJson;
 import picocli.CommandLine;
@@ -97,7 +98,8 @@ public final class DurabilityCommand implements Callable<Integer> {
       names = "--index-copies",
       paramLabel = "COUNT",
       defaultValue = "3",
-      description = "Disks that hold the index, for --first-day. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Disks that hold the index, for --first-day; 0 to leave it out. Default: ${DEFAULT-VALUE}.")
   private int indexCopies = 3;
 
   @Mixin private AssumptionOptions assumed;
@@ -105,7 +107,7 @@ public final class DurabilityCommand implements Callable<Integer> {
   @Option(
       names = "--method",
       description =
-          "exact (Markov chain), closed (leading term), window (fixed windows, too low), all."
+          "exact (Markov chain), closed (leading term), window (fixed windows, mostly too low), all."
               + " Default: ${DEFAULT-VALUE}.")
   private Method method = Method.exact;
 
@@ -158,17 +160,20 @@ public final class DurabilityCommand implements Callable<Integer> {
     for (var model : models()) {
       claims.add(Claim.of(assumptions, model));
     }
+    var uploads = firstDay.map(Redundancy::parse);
+    var year = uploads.map(code -> firstYear(code, claims.getFirst()));
     if (server.json()) {
       return AdminJson.write(
           new ClaimView.Calculation(
               ClaimView.of(claims.getFirst()),
               claims.stream().map(ClaimView.MethodResult::of).toList(),
+              year.map(it -> ClaimView.Loss.of(it.loss(), it.nines())),
               explain
                   ? Optional.of(DurabilityExplanation.of(assumptions).steps())
                   : Optional.empty()));
     }
     var text = new StringBuilder(claims.getFirst().explanation());
-    firstDay.ifPresent(uploads -> text.append(firstYear(uploads, claims.getFirst())));
+    year.ifPresent(it -> text.append(text(it, uploads.orElseThrow(), assumptions.redundancy())));
     if (claims.size() > 1) {
       text.append("\nAll methods, devices alone\n").append(side(claims).indent(2));
     }
@@ -182,19 +187,29 @@ public final class DurabilityCommand implements Callable<Integer> {
     return text.toString();
   }
 
-  private String firstYear(String uploads, Claim longTerm) {
-    var first = assumed.of(Redundancy.parse(uploads), Optional.empty());
-    var year =
-        new FirstYear(
-            Claim.of(first, longTerm.model()).lossPerStripeYear(),
-            longTerm.lossPerStripeYear(),
-            FirstYear.indexLoss(first, indexCopies, SNAPSHOT_INTERVAL));
-    return "\nFirst year of an object: %s nines\n  one day in %s, the rest in %s, and the index on %s with snapshots every 10 min%n"
+  private FirstYear firstYear(Redundancy uploads, Claim longTerm) {
+    if (indexCopies < 0 || indexCopies > RequestPath.MAX_PROCESSES) {
+      throw new IllegalArgumentException(
+          "--index-copies: found %d, expected 0 to %d"
+              .formatted(indexCopies, RequestPath.MAX_PROCESSES));
+    }
+    var first = assumed.of(uploads, Optional.empty());
+    return new FirstYear(
+        Claim.of(first, longTerm.model()).lossPerStripeYear(),
+        longTerm.lossPerStripeYear(),
+        indexCopies == 0 ? 0 : FirstYear.indexLoss(first, indexCopies, SNAPSHOT_INTERVAL));
+  }
+
+  private String text(FirstYear year, Redundancy uploads, Redundancy longTerm) {
+    return "\nFirst year of an object: %s nines\n  one day in %s, the rest in %s%s%n"
         .formatted(
             year.nines(),
-            first.redundancy().label(),
-            longTerm.assumptions().redundancy().label(),
-            Amounts.count(indexCopies, "disk"));
+            uploads.label(),
+            longTerm.label(),
+            indexCopies == 0
+                ? ""
+                : ", and the index on %s with snapshots every 10 min"
+                    .formatted(Amounts.count(indexCopies, "disk")));
   }
 
   private List<Model> models() {
@@ -303,24 +318,19 @@ public final class DurabilityCommand implements Callable<Integer> {
   @Command(
       name = "page",
       description = {
-        "Write an interactive page that explains durability, in one file that needs no server.",
+        "Write the interactive page of the durability lab, one file that needs no server.",
         ""
       })
   int page(@Parameters(paramLabel = "FILE", description = "The new file.") Path file)
       throws IOException {
-    try (var page = DurabilityCommand.class.getResourceAsStream(PAGE)) {
-      if (page == null) {
-        throw new IOException("the page is missing from this build: " + PAGE);
-      }
-      Files.write(file, page.readAllBytes(), StandardOpenOption.CREATE_NEW);
+    try {
+      Files.writeString(file, LabPage.html(), StandardOpenOption.CREATE_NEW);
     } catch (FileAlreadyExistsException exists) {
       throw new CommandLine.ParameterException(
           spec.subcommands().get("page"), "expected a new file, found " + file, exists);
     }
     return CommandLine.ExitCode.OK;
   }
-
-  private static final String PAGE = "durability.html";
 
   private static final List<String> COMPARED =
       List.of(
@@ -343,6 +353,7 @@ public final class DurabilityCommand implements Callable<Integer> {
             "scheme",
             "shards per AZ",
             "bytes per byte",
+            "reads per repair",
             "redundancy after AZ loss",
             "time to repair",
             "nines, disks",
@@ -354,6 +365,7 @@ public final class DurabilityCommand implements Callable<Integer> {
           a.redundancy().label(),
           a.layout().map(Object::toString).orElse(""),
           String.format(Locale.ROOT, "%.2f", a.redundancy().overhead()),
+          a.redundancy().repairReads(),
           a.layout()
               .map(
                   it ->
@@ -370,6 +382,7 @@ public final class DurabilityCommand implements Callable<Integer> {
     return ("%s\n"
             + "Counted: %s.\n"
             + "Not counted: %s.\n"
+            + "Reads per repair: bytes read for each byte of a lost data shard.\n"
             + "LOST: the loss of one AZ can lose the stripe. Above 13 nines, causes that are"
             + " not counted are more likely.\n")
         .formatted(

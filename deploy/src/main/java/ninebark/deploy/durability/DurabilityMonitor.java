@@ -216,7 +216,10 @@ public final class DurabilityMonitor implements AutoCloseable {
       sizes.add(new LiveClaims.BucketSize(bucket.name().value(), count.objects(), count.bytes()));
     }
     return LiveView.of(
-        now, config.assumedAfrPercent(), claims, LiveClaims.worst(sizes, claims, stripeBytes));
+        now,
+        config.assumedAfrPercent(),
+        claims,
+        LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
   }
 
   @Override

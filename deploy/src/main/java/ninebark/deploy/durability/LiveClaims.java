@@ -160,10 +160,23 @@ final class LiveClaims {
     }
   }
 
-  record BucketSize(String name, long objectCount, long bytes) {}
+  record BucketSize(String name, long objectCount, long bytes) {
+    long maxStripes(long stripeBytes) {
+      return objectCount + bytes / stripeBytes;
+    }
+  }
 
-  /** The bucket most likely to lose an object within a year, with an upper limit of its stripes. */
-  record WorstBucket(String name, long maxStripes, Nines nines) {}
+  /**
+   * The bucket most likely to lose an object within a year, with an upper limit of its stripes.
+   *
+   * @param lossesPerYear how often it loses any data
+   * @param stripesPerLoss how much it then loses on average
+   */
+  record WorstBucket(String name, long maxStripes, double lossesPerYear, double stripesPerLoss) {
+    Nines nines() {
+      return Nines.ofYearlyLoss(lossesPerYear);
+    }
+  }
 
   private LiveClaims() {}
 
@@ -244,7 +257,9 @@ final class LiveClaims {
   private static Claim claim(
       Snapshot snapshot, Scheme scheme, List<PlacementGroup> groups, DurabilityConfig config) {
     var redundancy = Redundancy.rs(scheme.k(), scheme.m());
-    var assumptions = assumptions(snapshot, redundancy, config);
+    var assumptions =
+        assumptions(snapshot, redundancy, config)
+            .withFleet(new Fleet(1, 1, Math.max(1, groups.size())));
     var layout =
         snapshot.hasAzs ? weakest(redundancy, groups, snapshot.map) : Optional.<AzLayout>empty();
     return Claim.of(layout.map(assumptions::withLayout).orElse(assumptions), new ExactChain());
@@ -260,8 +275,7 @@ final class LiveClaims {
             new LatentCorruption(
                 damageRate(snapshot.statistics),
                 snapshot.scrubInterval,
-                longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1))))
-        .withFleet(new Fleet(1, 1));
+                longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1))));
   }
 
   /** Returns the loss if the weakest stripe stayed in its current state for a year. */
@@ -316,16 +330,44 @@ final class LiveClaims {
    * the storage class with the fewest nines, because the classes of a bucket are not known.
    */
   static Optional<WorstBucket> worst(
-      List<BucketSize> buckets, List<ClassClaim> classes, long stripeBytes) {
-    double loss = classes.stream().mapToDouble(ClassClaim::lossPerYear).max().orElse(0);
+      List<BucketSize> buckets,
+      List<ClassClaim> classes,
+      long stripeBytes,
+      Duration snapshotInterval) {
+    var weakest = classes.stream().max(Comparator.comparingDouble(ClassClaim::lossPerYear));
     return buckets.stream()
         .filter(bucket -> bucket.objectCount > 0)
-        .map(bucket -> worst(bucket, loss, stripeBytes))
-        .max(Comparator.comparingLong(WorstBucket::maxStripes));
+        .max(Comparator.comparingLong(bucket -> bucket.maxStripes(stripeBytes)))
+        .flatMap(
+            bucket ->
+                weakest.map(
+                    one ->
+                        worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshotInterval)));
   }
 
-  private static WorstBucket worst(BucketSize bucket, double loss, long stripeBytes) {
-    long stripes = bucket.objectCount + bucket.bytes / stripeBytes;
-    return new WorstBucket(bucket.name, stripes, Nines.ofYearlyLoss(stripes * loss));
+  /**
+   * Counts the stripes that are lost together once: those of a placement group, in the code of
+   * uploads those of a group and a day, and with the index those between two snapshots. The stripes
+   * count as written evenly over the year.
+   */
+  private static WorstBucket worst(
+      String bucket, long maxStripes, ClassClaim claim, Duration snapshotInterval) {
+    double stripes = (double) maxStripes;
+    double days = 1 / JulianYear.yearsIn(Duration.ofDays(1));
+    double snapshots = Math.max(1, 1 / JulianYear.yearsIn(snapshotInterval));
+    // With one encoding, the stripes of the first day lie in the same groups as the older ones.
+    double uploadGroups =
+        Math.max(1, claim.first.groupCount) * (claim.first.equals(claim.longTerm) ? 1 : days);
+    double losses =
+        new FirstYear(
+                claim.first.lossPerYear * Fleet.groupsHolding(stripes, uploadGroups),
+                claim.longTerm.lossPerYear
+                    * Fleet.groupsHolding(stripes, Math.max(1, claim.longTerm.groupCount)),
+                claim.indexLossPerYear * Fleet.groupsHolding(stripes, snapshots))
+            .loss();
+    double perLoss = stripes * claim.lossPerYear() / losses;
+    // A stripe that is unreadable now has an infinite rate, and no ratio.
+    return new WorstBucket(
+        bucket, maxStripes, losses, Double.isFinite(perLoss) ? perLoss : stripes);
   }
 }

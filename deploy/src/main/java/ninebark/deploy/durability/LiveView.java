@@ -51,6 +51,7 @@ record LiveView(
    * @param missingShards shards that the weakest stripe may miss now
    * @param advice what would raise the nines, if they are fewer than eleven
    * @param explanation the claim for complete stripes, with all its inputs, as text
+   * @param labSettings the same inputs as the address of the lab's page, after {@code /lab#}
    */
   record StorageClass(
       String name,
@@ -62,12 +63,14 @@ record LiveView(
       Optional<Double> goalNines,
       boolean belowGoal,
       Optional<String> advice,
-      String explanation) {}
+      String explanation,
+      String labSettings) {}
 
   /**
    * @param nines the durability of the bucket as a whole
+   * @param stripesPerLoss the mean number of its stripes that are lost together
    */
-  record Bucket(String bucket, long maxStripes, double nines) {}
+  record Bucket(String bucket, long maxStripes, double nines, double stripesPerLoss) {}
 
   static LiveView of(
       LiveClaims.Snapshot snapshot,
@@ -96,10 +99,14 @@ record LiveView(
                         one.goal(),
                         one.isBelowGoal(),
                         one.advice(),
-                        both(one, encoding -> encoding.claim().explanation(), "\nAfter a day:\n")))
+                        both(one, encoding -> encoding.claim().explanation(), "\nAfter a day:\n"),
+                        LabAddress.of(snapshot, one)))
             .toList(),
         new TreeMap<>(snapshot.waitingByRemainingRedundancy()),
-        worst.map(one -> new Bucket(one.name(), one.maxStripes(), one.nines().value())));
+        worst.map(
+            one ->
+                new Bucket(
+                    one.name(), one.maxStripes(), one.nines().value(), one.stripesPerLoss())));
   }
 
   private static String label(LiveClaims.Encoding encoding) {
@@ -146,7 +153,8 @@ record LiveView(
             });
     var text =
         new StringBuilder(table.text())
-            .append("\n9 nines: at most one of 1,000,000,000 stripes is lost per year.\n");
+            .append(
+                "\n9 nines: a stripe is lost within a year with a probability of 1 in 1,000,000,000. The stripes of a placement group are lost together.\n");
     alike(StorageClass::advice).stream()
         .filter(same -> same.getFirst().advice.isPresent())
         .forEach(same -> text.append("To raise it: %s.%n".formatted(same.getFirst().advice.get())));
@@ -159,11 +167,12 @@ record LiveView(
     worstBucket.ifPresent(
         worst ->
             text.append(
-                "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year.%n"
+                "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year; a loss takes about %s.%n"
                     .formatted(
                         worst.bucket,
                         Amounts.count(worst.maxStripes, "stripe"),
-                        tenths(worst.nines))));
+                        tenths(worst.nines),
+                        Amounts.count(Math.round(worst.stripesPerLoss), "stripe"))));
     return text.append(
             explain ? cards() : "For all inputs: 'ninebark durability --live --explain'\n")
         .toString();

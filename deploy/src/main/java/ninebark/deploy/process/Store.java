@@ -42,6 +42,7 @@ import ninebark.deploy.disk.DiskPages;
 import ninebark.deploy.disk.JoiningDisks;
 import ninebark.deploy.durability.DurabilityMonitor;
 import ninebark.deploy.durability.DurabilityPages;
+import ninebark.deploy.durability.LabPage;
 import ninebark.deploy.events.EventPages;
 import ninebark.deploy.explain.AccessPages;
 import ninebark.deploy.explain.ExplainPages;
@@ -721,7 +722,7 @@ public final class Store implements AutoCloseable {
             meters::scrape,
             metricsToken),
         Optional.of(new AdminServer.ProtectedPages(authorizer, pages, audit)),
-        service -> gateway.console(service, authorizer.processId()));
+        service -> new LabPage(gateway.console(service, authorizer.processId())));
   }
 
   private Optional<SelfRepairingIndex> replica(

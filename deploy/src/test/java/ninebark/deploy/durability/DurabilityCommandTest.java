@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.within;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,10 +27,14 @@ class DurabilityCommandTest {
   }
 
   private static Run run(String line) {
+    return run(new DurabilityCommand(), line);
+  }
+
+  private static Run run(Object command, String line) {
     var out = new StringWriter();
     var err = new StringWriter();
     int exitCode =
-        new CommandLine(new DurabilityCommand())
+        new CommandLine(command)
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setOut(new PrintWriter(out))
             .setErr(new PrintWriter(err))
@@ -97,6 +104,24 @@ class DurabilityCommandTest {
   }
 
   @Test
+  void one_group_is_lost_rarely_and_with_all_its_objects() {
+    assertThat(run("--repair 6h --groups 1").out())
+        .contains("loses data once in 3.1e9 years", "1e9 objects each time")
+        .doesNotContain("once in 3.1 years");
+  }
+
+  @Test
+  void the_error_of_fixed_windows_is_a_factor_above_one_in_its_real_direction() {
+    assertThat(run("--scheme 3x --explain").out()).contains("too high by a factor of 1.5:");
+    assertThat(run("--scheme 17+3 --explain").out()).contains("too low by a factor of 2.91:");
+  }
+
+  @Test
+  void a_failure_rate_may_have_a_percent_sign() {
+    assertThat(run("--afr 2.5%").out()).contains("2.5 per 100").isEqualTo(run("--afr 2.5").out());
+  }
+
+  @Test
   void repair_onto_one_spare_takes_two_days() {
     assertThat(run("--single-spare 100MB").out()).contains("44.7 h");
   }
@@ -138,7 +163,7 @@ class DurabilityCommandTest {
           --repair 0h                    | repair time must be more than zero
           --repair 6h --peers 9          | --repair is the whole repair time
           --single-spare 90MB --peers 9  | --single-spare repairs onto one disk
-          --afr zero                     | is not a double
+          --afr zero                     | found 'zero', expected a percentage
           --afr 0                        | found '0'
           --disk sixteen                 | found 'sixteen', expected a size such as
           --batch 50%:5                  | share x multiplier must be at most 1
@@ -157,10 +182,36 @@ class DurabilityCommandTest {
   }
 
   @Test
+  void the_documents_have_the_current_page_which_loads_nothing_else() throws IOException {
+    var page = Files.readString(Path.of("lab/durability.html"));
+    assertThat(page.equals(LabPage.html()))
+        .as(
+            "deploy/lab/durability.html is current; delete it and write it with 'ninebark durability page'")
+        .isTrue();
+    assertThat(page)
+        .doesNotContainPattern("(?i)(src|href)=\"?(https?:)?//")
+        .doesNotContain("@import", "url(", "fetch(", "XMLHttpRequest", "import(");
+  }
+
+  @Test
+  void availability_is_printed_as_downtime_and_refuses_impossible_inputs() {
+    assertThat(run(new AvailabilityCommand(), "--az-up 99.9%").out())
+        .startsWith("AVAILABILITY  RS(5,4) on 3/3/3: a read has 4.1 nines, 39.1 min of downtime")
+        .containsPattern("majority of 3 AZs +3e-6 ")
+        .contains("one pair of customers in 28");
+    for (var line :
+        List.of("--az-up 101", "--shared 200", "--az 11", "--gateways 0", "--cells 1")) {
+      var refused = run(new AvailabilityCommand(), line);
+      assertThat(refused.exitCode()).as(line).isEqualTo(2);
+      assertThat(refused.err()).as(line).contains(": found ", ", expected ");
+    }
+  }
+
+  @Test
   void the_teaching_page_does_not_overwrite_a_file(@TempDir Path folder) throws IOException {
     var file = folder.resolve("nines.html");
     assertThat(run("page " + file).exitCode()).isZero();
-    assertThat(file).hasSameTextualContentAs(TeachingTables.PAGE);
+    assertThat(file).content(StandardCharsets.UTF_8).isEqualTo(LabPage.html());
     var again = run("page " + file);
     assertThat(again.exitCode()).isEqualTo(2);
     assertThat(again.err()).contains("expected a new file, found " + file);

@@ -287,13 +287,26 @@ class LiveClaimsTest {
                     new LiveClaims.BucketSize("few", 10, 1 << 20),
                     new LiveClaims.BucketSize("many", 1_000_000, 1L << 40)),
                 claims,
-                4 << 20)
+                4 << 20,
+                Duration.ofMinutes(10))
             .orElseThrow();
     assertThat(worst.name()).isEqualTo("many");
     assertThat(worst.maxStripes()).isEqualTo(1_000_000 + (1 << 18));
-    double loss = claims.getFirst().first().claim().lossPerStripeYear() * worst.maxStripes();
+    var encoding = claims.getFirst().first();
+    // Each group, and each ten minutes of the index, is lost as a whole.
+    double loss =
+        encoding.claim().lossPerStripeYear() * encoding.groupCount()
+            + claims.getFirst().indexLossPerYear() * 8766 * 6;
+    assertThat(worst.stripesPerLoss() * loss / claims.getFirst().lossPerYear())
+        .as("how often times how much is the mean")
+        .isCloseTo(worst.maxStripes(), within(0.1));
     assertThat(worst.nines().value()).isCloseTo(-Math.log10(loss), within(0.001));
-    assertThat(LiveClaims.worst(List.of(new LiveClaims.BucketSize("empty", 0, 0)), claims, 4 << 20))
+    assertThat(
+            LiveClaims.worst(
+                List.of(new LiveClaims.BucketSize("empty", 0, 0)),
+                claims,
+                4 << 20,
+                Duration.ofMinutes(10)))
         .isEmpty();
   }
 

@@ -104,6 +104,10 @@ export const levelOf = ({remainingRedundancy, parityShards}) =>
 
 function Durability({status, live}) {
   const nines = new Map(live.data?.classes.map(one => [one.name, one]));
+  const settings = nines.get('STANDARD')?.labSettings;
+  // A rebuild moves the data of a drive: the lab calculates with the largest one, full.
+  const megabytes = Math.ceil(Math.max(1, ...status.disks.map(disk => disk.capacityBytes)) / 1e6);
+  const lab = settings && `/lab#${settings}&disk=${megabytes}MB`;
   return html`<section class="panel"><h2>Storage classes</h2>
     <${Table} caption="Storage classes" rows=${status.classes} columns=${[
       {name: 'class', of: namesOf},
@@ -116,7 +120,8 @@ function Durability({status, live}) {
         return found ? (Math.floor(found.nines * 10) / 10).toFixed(1) : '–';
       }},
     ]} />
-    <p class="quiet">9 nines: at most one of 1,000,000,000 stripes is lost per year.</p>
+    <p class="quiet">9 nines: a stripe is lost within a year with a probability of 1 in 1,000,000,000.
+      ${lab && html` <a href=${lab} target="_blank">Open these numbers in the durability lab</a>`}</p>
     <${Source} command="durability --live --explain" metrics=${['durability_nines', 'status_remaining_redundancy']} />
   </section>`;
 }

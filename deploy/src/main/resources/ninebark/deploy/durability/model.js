@@ -1,0 +1,281 @@
+// The models of the Java package ninebark.erasure.durability, under the same names. They know nothing of the page.
+// LabPageTest compares them with the commands. Times are in years, rates per year.
+const HOURS = 8766, SECOND = 1 / 3600 / HOURS, DAY = 24 / HOURS;
+const sum = list => list.reduce((all, one) => all + one, 0);
+const upTo = count => Array.from({length: count}, (_, i) => i);
+
+function cached(compute) {
+  const known = new Map();
+  return (...inputs) => {
+    const key = inputs.join(' ');
+    if (!known.has(key)) known.set(key, compute(...inputs));
+    return known.get(key);
+  };
+}
+
+// ---- Probability ----
+
+function choose(n, r) {
+  if (r < 0 || r > n) return 0;
+  let ways = 1;
+  for (let i = 1; i <= r; i++) ways = ways * (n - r + i) / i;
+  return ways;
+}
+const atLeastOnce = (p, trials) => p >= 1 ? 1 : -Math.expm1(trials * Math.log1p(-p));
+const withinAYear = rate => -Math.expm1(-rate);
+const ninesOf = rate => -Math.log10(withinAYear(rate));
+
+// ---- Codes. Losses are counted per family of equivalent shards. ----
+
+function redundancy({label, k, families, localGroups, globalParities, repairReads}) {
+  const n = sum(families), free = family => family < localGroups ? 1 : 0;
+  const deficit = lost => Math.max(0, sum(lost.map((count, f) => Math.max(0, count - free(f)))) - globalParities);
+  /** Returns, for each number of further losses, how many sets of that size are fatal. */
+  const fatalSets = cached(lost => {
+    let ways = [[1]]; // by further losses, then by global parities needed
+    families.forEach((size, f) => {
+      const next = [];
+      ways.forEach((row, used) => row.forEach((count, needed) => {
+        for (let here = 0; here <= size - lost[f]; here++) {
+          const to = next[used + here] ??= [], at = needed + Math.max(0, lost[f] + here - free(f));
+          to[at] = (to[at] ?? 0) + count * choose(size - lost[f], here);
+        }
+      }));
+      ways = next;
+    });
+    return ways.map(row => sum(row.slice(globalParities + 1)));
+  });
+  const remaining = lost => deficit(lost) ? -deficit(lost) : fatalSets(lost).findIndex(sets => sets > 0) - 1;
+  const nothingLost = families.map(() => 0);
+  return {label, k, n, families, localGroups, repairReads, nothingLost, fatalSets, remaining, overhead: n / k,
+    tolerance: remaining(nothingLost), decodable: lost => deficit(lost) === 0,
+    familyOf: families.flatMap((size, f) => upTo(size).map(() => f))};
+}
+
+const rs = cached((k, m) => redundancy({label: k === 1 ? `${1 + m}x` : `RS(${k},${m})`, k, families: [k + m],
+  localGroups: 0, globalParities: m, repairReads: k}));
+
+const lrc = cached((k, l, g, coversGlobal) => {
+  const size = k / l + 1 + (coversGlobal ? g / l : 0);
+  return redundancy({label: `${coversGlobal ? 'AZ-' : ''}LRC(${k},${l},${g})`, k, localGroups: l, globalParities: g,
+    families: [...upTo(l).map(() => size), ...!coversGlobal && g ? [g] : []], repairReads: size - 1});
+});
+
+/** Returns the probability that a stripe cannot be decoded, if each shard that is not lost is missing with p. */
+function undecodable(code, lost, p) {
+  if (!code.decodable(lost) || p >= 1) return 1;
+  const alive = code.n - sum(lost);
+  return Math.min(1, sum(code.fatalSets(lost).map((sets, more) => sets * p ** more * Math.exp((alive - more) * Math.log1p(-p)))));
+}
+
+// ---- The exact chain ----
+
+/** Returns the yearly loss of a stripe: 1 / (mean time from a complete stripe to an undecodable one). */
+function exactLoss(code, l, repairTime, isSerial = false) {
+  if (l === 0) return 0;
+  if (code.families.length > 1) return eliminate(code, l, 1 / repairTime, isSerial);
+  let years = 0, last = 0;
+  for (let i = 0; i <= code.tolerance; i++) {
+    last = (1 + (isSerial ? Math.min(i, 1) : i) / repairTime * last) / ((code.n - i) * l);
+    years += last;
+  }
+  return 1 / years;
+}
+
+/** State elimination over the losses per family, with the local groups sorted. It needs no subtraction. */
+function eliminate(code, l, repairs, isSerial) {
+  const states = [code.nothingLost], index = new Map([[code.nothingLost.join(), 0]]), rate = [], lost = [];
+  const indexOf = (state, family, change) => {
+    const changed = state.map((count, f) => f === family ? count + change : count);
+    const next = [...changed.slice(0, code.localGroups).sort((a, b) => b - a), ...changed.slice(code.localGroups)];
+    if (!code.decodable(next)) return -1;
+    if (!index.has(next.join())) index.set(next.join(), states.push(next) - 1);
+    return index.get(next.join());
+  };
+  for (let s = 0; s < states.length; s++) {
+    const state = states[s], row = rate[s] = [];
+    const add = (to, perYear) => to < 0 ? lost[s] += perYear : row[to] = (row[to] ?? 0) + perYear;
+    lost[s] = 0;
+    code.families.forEach((size, f) => {
+      if (state[f] < size) add(indexOf(state, f, 1), (size - state[f]) * l);
+      if (state[f] > 0) add(indexOf(state, f, -1), repairs * state[f] / (isSerial ? sum(state) : 1));
+    });
+  }
+  const dense = rate.map(row => Float64Array.from(states, (_, t) => row[t] ?? 0)), years = states.map(() => 1);
+  for (let s = states.length - 1; s > 0; s--) {
+    const out = lost[s] + sum(dense[s].subarray(0, s));
+    for (let u = 0; u < s; u++) {
+      const share = dense[u][s] / out;
+      if (share === 0) continue;
+      for (let t = 0; t < s; t++) if (t !== u) dense[u][t] += share * dense[s][t];
+      lost[u] += share * lost[s];
+      years[u] += share * years[s];
+    }
+  }
+  return lost[0] / years[0];
+}
+
+const closedForm = (code, l, repairTime) =>
+  (code.tolerance + 1) * code.fatalSets(code.nothingLost)[code.tolerance + 1] * l * (l * repairTime) ** code.tolerance;
+
+// ---- AZs. A layout lists the shards per family for each AZ. ----
+
+function evenLayout(code, azCount) {
+  const sizes = upTo(azCount).map(az => Math.floor(code.n / azCount) + (az < code.n % azCount ? 1 : 0));
+  if (code.families.length > 1 && code.families.join() === sizes.join()) {
+    return sizes.map((size, az) => code.families.map((_, f) => f === az ? size : 0));
+  }
+  const azs = sizes.map(() => [...code.nothingLost]), dealt = sizes.map(() => 0);
+  for (const family of code.familyOf) {
+    let best = -1;
+    sizes.forEach((size, az) => {
+      if (dealt[az] < size && (best < 0 || dealt[az] * sizes[best] < dealt[best] * size)) best = az;
+    });
+    dealt[best]++;
+    azs[best][family]++;
+  }
+  return azs;
+}
+const together = (code, azs) => code.families.map((_, f) => sum(azs.map(az => az[f])));
+const remainingAfterAz = (code, layout) => Math.min(...layout.map(code.remaining));
+
+/** Returns the probability that a stripe is lost before a destroyed AZ is repaired. */
+function fatalBeforeRepaired(code, lost, {l, repairTime}, a) {
+  const anyOrder = undecodable(code, lost, withinAYear(l * (a.azRepair + repairTime))), fatal = code.remaining(lost) + 1;
+  if (fatal <= 0 || a.noPriority) return anyOrder;
+  return Math.min(anyOrder, sum(upTo(fatal + 1).map(before => {
+    let chance = code.fatalSets(lost)[fatal] * choose(fatal, before) * (l * repairTime) ** before;
+    for (let waiting = before; waiting < fatal; waiting++) {
+      chance *= (fatal - waiting) * (waiting === 0 ? l * a.azRepair : l * a.urgent / waiting);
+    }
+    return chance;
+  })));
+}
+
+function twoAzsPerYear(code, layout, a) {
+  const survived = layout.filter(code.decodable);
+  const pairs = sum(survived.map((one, i) => survived.filter((other, j) => i !== j && !code.decodable(together(code, [one, other]))).length));
+  return pairs * a.azLossRate * withinAYear(a.azLossRate * a.azRepair);
+}
+
+/** Returns the probability that one group is lost with so many random nodes. */
+function groupLost(code, nodes, dead) {
+  return Math.min(1, sum(code.fatalSets(code.nothingLost).slice(0, dead + 1).map((p, j) => {
+    for (let i = 0; i < j; i++) p *= (dead - i) / (nodes - i);
+    for (let i = 0; i < code.n - j; i++) p *= (nodes - dead - i) / (nodes - j - i);
+    return p;
+  })));
+}
+
+// ---- Claims. The assumptions `a` are the options of the command, in camel case. ----
+
+const rebuildTime = (code, a) => SECOND * (a.singleSpare ? a.disk / a.singleSpare : a.disk * (1 + code.repairReads) / (a.peers * a.bw));
+const timeToRepair = (code, a) => a.repair ?? a.detect + a.queue + rebuildTime(code, a);
+const groupsHolding = (stripes, groups) => stripes === 1 ? 1 : groups * atLeastOnce(1 / groups, stripes);
+const independentLoss = (code, a) => exactLoss(code, a.afr, timeToRepair(code, a));
+
+/** Returns the kinds of stripes, each with its share, the loss rate of its shards and their mean time to repair. */
+function strata(code, a, batch, corruption) {
+  const kinds = batch ? [[batch.share, batch.times], [1 - batch.share, (1 - batch.share * batch.times) / (1 - batch.share)]] : [[1, 1]];
+  const repairTime = timeToRepair(code, a), exposure = a.scrub / 2 + a.corruptionRepair;
+  return kinds.map(([share, times]) => {
+    const disks = a.afr * times, l = disks + corruption;
+    return {share, l, repairTime: corruption ? (disks * repairTime + corruption * exposure) / l : repairTime};
+  });
+}
+
+function claim(code, a) {
+  const isSerial = a.repairOrder === 'serial', layout = evenLayout(code, a.az), all = strata(code, a, a.batch, a.corruption);
+  const over = kinds => sum(kinds.map(kind => kind.share * exactLoss(code, kind.l, kind.repairTime, isSerial)));
+  const fatal = layout.map(lost => sum(all.map(kind => kind.share * fatalBeforeRepaired(code, lost, kind, a))));
+  const oneAz = groups => a.azLossRate * sum(fatal.map(p => atLeastOnce(p, groups)));
+  const mass = groups => a.lostNodes ? a.events * atLeastOnce(groupLost(code, a.nodes, a.lostNodes), groups) : 0;
+  const devices = over(all), twoAzs = twoAzsPerYear(code, layout, a);
+  const lossOfAny = groups => groups * (devices + a.floor) + oneAz(groups) + twoAzs + mass(groups);
+  let loss = devices;
+  const waterfall = [
+    ['independent failures', true, independentLoss(code, a)],
+    ['one repair at a time', isSerial, over(strata(code, a, null, 0))],
+    ['bad batches', !!a.batch, over(strata(code, a, a.batch, 0))],
+    ['silent corruption', a.corruption > 0, devices],
+    ['one AZ destroyed', a.azLossRate > 0, loss += oneAz(1)],
+    ['two AZs destroyed', a.azLossRate > 0, loss += twoAzs],
+    ['many nodes lost at once', !!a.lostNodes, loss += mass(1)],
+    ['software and operators', a.floor > 0, loss += a.floor],
+  ].map(([cause, counted, loss]) => ({cause, counted, loss}));
+  const fleet = groups => {
+    const perObject = lossOfAny(groupsHolding(a.stripes, groups)), events = lossOfAny(groupsHolding(a.objects * a.stripes, groups));
+    return {perObject, events, objectsPerEvent: events && a.objects * perObject / events, objectsPerYear: a.objects * withinAYear(perObject)};
+  };
+  return {layout, waterfall, loss, fleet};
+}
+
+/** Returns the loss in an object's first year: a day in the code of uploads, the rest in the scheme, and the index. */
+function firstYear(a) {
+  const snapshotInterval = 600 * SECOND;
+  const index = a.indexCopies && exactLoss(rs(1, a.indexCopies - 1), a.afr, timeToRepair(a.firstDay, a)) * snapshotInterval;
+  return DAY * claim(a.firstDay, a).loss + (1 - DAY) * claim(a.scheme, a).loss + index;
+}
+
+// ---- Availability, as shares of the time down. ----
+
+const inSeries = (one, other) => Math.min(1, one + (1 - one) * other);
+const lacking = (needed, count, down) => undecodable(rs(needed, count - needed), [0], down);
+const majority = count => Math.floor(count / 2) + 1;
+
+function requestPath(a) {
+  const code = a.scheme, azs = a.az, shared = a.shared * a.azUp, alone = shared === 1 ? 1 : (a.azUp - shared) / (1 - shared);
+  const gateways = rs(1, a.gateways - 1), index = rs(majority(a.replicas), a.replicas - majority(a.replicas));
+  const allOf = parts => {
+    const layouts = parts.map(part => evenLayout(part, azs));
+    return inSeries(shared, Math.min(1, sum(upTo(1 << azs).map(stopped => {
+      const isStopped = (_, az) => stopped >> az & 1, count = upTo(azs).filter(isStopped).length;
+      const down = parts.map((part, i) => undecodable(part, together(part, layouts[i].filter(isStopped)), a.nodeUp));
+      return alone ** count * (1 - alone) ** (azs - count) * down.reduce(inSeries);
+    }))));
+  };
+  return {
+    buildingBlocks: [
+      ['one AZ', a.azUp],
+      [`all of ${azs} AZs (series)`, lacking(azs, azs, a.azUp)],
+      [`any of ${azs} AZs (parallel)`, lacking(1, azs, a.azUp)],
+      [`any of ${azs} AZs, shared cause`, inSeries(shared, lacking(1, azs, alone))],
+      [`majority of ${azs} AZs`, lacking(majority(azs), azs, a.azUp)],
+      [`majority of ${azs} AZs, shared cause`, inSeries(shared, lacking(majority(azs), azs, alone))],
+      [`${code.k} of ${code.n} shards, nodes alone`, undecodable(code, code.nothingLost, a.nodeUp)]],
+    chain: [
+      ['network', a.networkUp],
+      [`1 of ${a.gateways} gateways`, allOf([gateways])],
+      [`${index.k} of ${a.replicas} index replicas`, allOf([index])],
+      [`${code.k} of ${code.n} shards`, allOf([code])],
+      ['whole read', inSeries(a.networkUp, allOf([gateways, index, code]))]],
+  };
+}
+
+/** Returns the probabilities that two customers have 0, 1, ... cells in common. */
+const sharing = (cells, each) => upTo(each + 1).map(common => choose(each, common) * choose(cells - each, each - common) / choose(cells, each));
+
+// ---- Figures, as the commands print them. ----
+
+const scientific = value => value === 0 ? '0' : value.toExponential(2).replace(/\.?0+e/, 'e').replace('e+', 'e');
+function number(value) {
+  if (value === 0 || value >= 1e6 || value < 1e-3) return scientific(value);
+  if (value >= 100) return Math.round(value).toLocaleString('en');
+  const text = value.toFixed(Math.max(0, 2 - Math.floor(Math.log10(value))));
+  return text.includes('.') ? text.replace(/\.?0+$/, '') : text;
+}
+/** Rounded down, so that a claim never promises more than was computed. */
+const tenths = nines => Number.isFinite(nines) ? (Math.floor(Math.max(nines, 0) * 10 + 1e-9) / 10).toFixed(1) : 'unlimited';
+const ninesText = rate => tenths(ninesOf(rate));
+const percent = share => number(share * 100) + '%';
+function duration(years) {
+  const hours = +(years * HOURS).toPrecision(12);
+  return hours < 1 / 60 ? number(hours * 3600) + ' s' : hours < 1 ? number(hours * 60) + ' min' : hours < 72 ? number(hours) + ' h'
+    : hours < HOURS ? number(hours / 24) + ' d' : number(years) + ' y';
+}
+const downtime = down => down < SECOND / 1000 ? 'under 1 ms' : duration(down);
+const yearsBetween = rate => rate > 1 ? duration(1 / rate) : number(1 / rate) + ' years';
+function bytes(count) {
+  const unit = Math.min(6, Math.max(0, Math.floor(Math.log10(count / .9995) / 3)));
+  return number(count / 1000 ** unit) + ' ' + ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'][unit];
+}
