@@ -20,6 +20,7 @@ import ninebark.deploy.durability.DurabilityCommand;
 import ninebark.deploy.events.EventsCommand;
 import ninebark.deploy.explain.ExplainCommand;
 import ninebark.deploy.imports.ImportCommand;
+import ninebark.deploy.lab.LabCommand;
 import ninebark.deploy.lifecycle.ClassesCommand;
 import ninebark.deploy.lifecycle.LifecycleCommand;
 import ninebark.deploy.lifecycle.ReencodeCommand;
@@ -77,6 +78,7 @@ public final class Main implements Runnable {
           Bench.class,
           DurabilityCommand.class,
           AvailabilityCommand.class,
+          LabCommand.class,
           ScrubCommand.class,
           DiskCommand.class,
           NodeCommand.class,

@@ -128,7 +128,7 @@ final class ClusterBench implements Callable<Integer> {
     Files.createDirectories(folder);
     var stores = new ArrayList<Store>();
     try {
-      stores.add(Store.of("server", LocalCluster.openOrCreateServer(folder.resolve("server"))));
+      stores.add(Store.of("server", LocalCluster.openOrCreateServer(folder.resolve("server"), "")));
       if (before.isPresent()) {
         var older = LocalCluster.openOrCreate(folder.resolve("before"), SHAPE);
         stores.add(Store.of("before", older.withBuild(before.get().toAbsolutePath())));

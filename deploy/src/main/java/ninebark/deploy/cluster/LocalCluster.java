@@ -42,7 +42,7 @@ import ninebark.storagenode.trust.ProcessRole;
  * system reuses process ids. The file {@code java-options} has the JVM options of all processes, if
  * they run as in production.
  */
-final class LocalCluster {
+public final class LocalCluster {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -174,7 +174,7 @@ final class LocalCluster {
     return open(folder);
   }
 
-  static LocalCluster open(Path folder) throws IOException {
+  public static LocalCluster open(Path folder) throws IOException {
     if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
       throw new IOException(
           folder + ": found no cluster; create one with 'ninebark cluster start'");
@@ -286,8 +286,12 @@ final class LocalCluster {
         : "metadata-cache-bytes: %d MiB".formatted(mebibytes);
   }
 
-  /** Creates a store of one process, to compare a cluster with it. */
-  static LocalCluster openOrCreateServer(Path folder) throws IOException {
+  /**
+   * Creates a store of one process, to compare a cluster with it or for the lab.
+   *
+   * @param settings lines of its configuration, besides the data folder and the addresses
+   */
+  public static LocalCluster openOrCreateServer(Path folder, String settings) throws IOException {
     if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
       var server = folder.toAbsolutePath().normalize().resolve(SERVER);
       Files.createDirectories(server);
@@ -295,8 +299,9 @@ final class LocalCluster {
       Files.writeString(
           server.resolve(CONFIG),
           "data: \"%s\"\nlisten: \"%s:%d\"\nadmin: \"%s:%d\"\n"
-              .formatted(
-                  server.resolve("data"), LOOPBACK, ports.getFirst(), LOOPBACK, ports.getLast()));
+                  .formatted(
+                      server.resolve("data"), LOOPBACK, ports.getFirst(), LOOPBACK, ports.getLast())
+              + settings);
       Files.write(folder.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
       Files.createFile(folder.resolve(COMPLETE_MARKER));
     }
@@ -414,6 +419,16 @@ final class LocalCluster {
     return members;
   }
 
+  /** Returns true if all processes run. */
+  public boolean isRunning() throws IOException {
+    for (var member : members) {
+      if (member.process().isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   List<Member> nodesIn(String az) {
     return members.stream()
         .filter(member -> !member.isGateway() && member.config().cluster().az().equals(az))
@@ -428,7 +443,7 @@ final class LocalCluster {
    * Starts all processes. The first gateway starts alone if it must create the credentials that the
    * others read.
    */
-  void startAll() throws IOException, InterruptedException {
+  public void startAll() throws IOException, InterruptedException {
     var first = gateways().getFirst();
     var credentials = first.config().cluster().credentials();
     if (credentials.isPresent()) {
@@ -562,7 +577,7 @@ final class LocalCluster {
    * Stops all processes, gateways first, so that their last requests still find the index and the
    * disks.
    */
-  void stopAll() throws IOException, InterruptedException {
+  public void stopAll() throws IOException, InterruptedException {
     end(gateways(), ProcessHandle::destroy);
     end(members.stream().filter(member -> !member.isGateway()).toList(), ProcessHandle::destroy);
     if (networks.isPresent()) {
