@@ -1,0 +1,150 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import ninebark.deploy.config.NinebarkConfig;
+import ninebark.deploy.lab.LabCommand;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Breaks the lab's store with the commands of the guide's last exercise, and checks its answers.
+ */
+class LabIT {
+  private static final List<String> DAMAGE =
+      List.of("flip-bit 0", "destroy-drive 0", "stop-az 1", "start-az 1", "scrub");
+
+  @TempDir Path folder;
+  private final List<String> commands = new ArrayList<>();
+
+  private Path store() {
+    return folder.resolve("lab-store");
+  }
+
+  @AfterEach
+  void stop() {
+    var _ = run(store(), "stop");
+  }
+
+  /** Returns the exit code, a space, and all that the command prints. */
+  private static String run(Path store, String action) {
+    var arguments = new ArrayList<>(List.of(("lab " + action).split(" ", -1)));
+    arguments.addAll(List.of("--dir", store.toString()));
+    var out = new StringWriter();
+    int exitCode =
+        Main.line(List.of(LabCommand.class))
+            .setOut(new PrintWriter(out))
+            .setErr(new PrintWriter(out))
+            .execute(arguments.toArray(String[]::new));
+    System.out.println("$ ninebark lab " + action + "\n" + out);
+    return exitCode + " " + out;
+  }
+
+  private String lab(String action) {
+    commands.add(action);
+    return run(store(), action);
+  }
+
+  private static String part(String text, String pattern) {
+    var found = Pattern.compile(pattern).matcher(text);
+    assertThat(found.find()).as("%s in:%n%s", pattern, text).isTrue();
+    return found.group();
+  }
+
+  private static String intact(String text) {
+    return part(text, "\\d of \\d shards");
+  }
+
+  @Test
+  void the_store_detects_and_repairs_damage_as_the_answers_say() throws Exception {
+    var exercise = new LabExercise(6);
+    var started = lab("start");
+    assertThat(started)
+        .startsWith("0 ")
+        .containsPattern("(?s)\n0 +data.*\n5 +data.*\n6 +parity.*\n7 +parity");
+    assertThat(started).contains("az-4/").doesNotContain("az-5/");
+    exercise.use("0 5 6 7 4");
+    for (int step = 1; step <= 3; step++) {
+      exercise.answer(step);
+    }
+
+    assertThat(lab("flip-bit 0")).startsWith("0 ").contains("7 of 8");
+    assertThat(lab("read"))
+        .startsWith("0 ")
+        .containsSubsequence(
+            "every byte is right", "wrong checksum", "repaired: shard 0", "8 of 8");
+    assertThat(lab("flip-bit 7")).startsWith("0 ");
+    var unnoticed = lab("read");
+    assertThat(unnoticed).startsWith("0 ").doesNotContain("wrong checksum");
+    assertThat(lab("scrub"))
+        .startsWith("0 ")
+        .containsSubsequence("wrong checksum", "repaired: shard 7", "8 of 8");
+    exercise.answer(4, intact(unnoticed));
+
+    var one = lab("stop-az 1");
+    assertThat(lab("read")).startsWith("0 ").contains("every byte is right");
+    var two = lab("stop-az 2");
+    var refused = lab("read");
+    assertThat(refused).startsWith("1 ").contains("unreadable until its AZs start");
+    assertThat(lab("start-az 1 2")).startsWith("0 ").contains("unchanged", "8 of 8");
+    assertThat(lab("read")).startsWith("0 ").contains("every byte is right");
+    exercise.answer(5, intact(one), intact(two).substring(0, 1), part(refused, "read: \\d+"));
+
+    assertThat(lab("destroy-drive 0"))
+        .startsWith("0 ")
+        .containsSubsequence("is offline", "given up", "repaired: shard 0", "8 of 8");
+    assertThat(lab("read")).startsWith("0 ").contains("every byte is right");
+    var lost = lab("destroy-drive 1 2 3");
+    assertThat(lab("read")).startsWith("1 ").contains("refuses the read", "LOST");
+    long usualGrace = NinebarkConfig.DEFAULT.repair().grace().toMinutes();
+    assertThat(started).contains("wait " + usualGrace + " min");
+    exercise.answer(6, part(started, "after \\d+ s"), usualGrace, intact(lost));
+
+    assertThat(run(store(), "flip-bit 1")).startsWith("1 ").contains("found it destroyed");
+    assertThat(run(store(), "flip-bit 8")).startsWith("2 ").contains("expected 0 to 7");
+    var marker = Files.readString(store().resolve("LAB"));
+    Files.writeString(store().resolve("LAB"), UUID.randomUUID() + "\n");
+    for (var action : DAMAGE) {
+      assertThat(run(store(), action))
+          .as("data of another store")
+          .startsWith("1 ")
+          .contains("work on no other");
+    }
+    Files.writeString(store().resolve("LAB"), marker);
+    assertThat(lab("stop")).startsWith("0 ");
+    assertThat(run(store(), "read")).startsWith("1 ").contains("the store is stopped");
+
+    assertThat(
+            Pattern.compile("ninebark lab (.*)")
+                .matcher(exercise.guide())
+                .results()
+                .map(line -> line.group(1)))
+        .isEqualTo(commands);
+    commands.forEach(exercise::use);
+    exercise.requireAllNumbers();
+  }
+
+  @Test
+  void no_command_touches_an_ordinary_store() throws Exception {
+    var data = folder.resolve("server/data");
+    Files.createDirectories(data.getParent());
+    try (var _ = TestStore.start(data, "")) {
+      for (var other : List.of(folder, data)) {
+        for (var action : DAMAGE) {
+          assertThat(run(other, action)).startsWith("1 ").contains("found no store of the lab");
+        }
+        assertThat(run(other, "start")).startsWith("1 ").contains("expected a new or empty folder");
+        assertThat(other.resolve("LAB")).doesNotExist();
+      }
+    }
+  }
+}
