@@ -18,7 +18,7 @@ abstract class AddressTransform implements Transform {
   static final int CHUNK_BYTES = 4096;
 
   private static final TableKernel TABLE = new TableKernel();
-  private static final Pool<Workspace> POOL = new Pool<>(16, Workspace::new);
+  static final Pool<Workspace> POOL = new Pool<>(16, Workspace::new);
 
   private final Matrix coefficients;
   private final int stepBytes;

@@ -19,6 +19,7 @@ public final class NativeKernel implements Kernel {
 
   private final MethodHandle initTables;
   private final MethodHandle encodeData;
+  private final MethodHandle updateData;
 
   /** The result of searching for the library. */
   public sealed interface Search {
@@ -29,7 +30,8 @@ public final class NativeKernel implements Kernel {
 
   // Restricted because a wrong signature would crash the JVM: these match erasure_code.h.
   @SuppressWarnings("restricted")
-  private NativeKernel(MemorySegment initTables, MemorySegment encodeData) {
+  private NativeKernel(
+      MemorySegment initTables, MemorySegment encodeData, MemorySegment updateData) {
     var linker = Linker.nativeLinker();
     var pointer = ValueLayout.ADDRESS;
     var integer = ValueLayout.JAVA_INT;
@@ -40,6 +42,11 @@ public final class NativeKernel implements Kernel {
         linker.downcallHandle(
             encodeData,
             FunctionDescriptor.ofVoid(integer, integer, integer, pointer, pointer, pointer));
+    this.updateData =
+        linker.downcallHandle(
+            updateData,
+            FunctionDescriptor.ofVoid(
+                integer, integer, integer, integer, pointer, pointer, pointer));
   }
 
   /** Searches for the library under its usual system name. */
@@ -60,10 +67,12 @@ public final class NativeKernel implements Kernel {
   static Search search(SymbolLookup symbols) {
     var initTables = symbols.find("ec_init_tables");
     var encodeData = symbols.find("ec_encode_data");
-    if (initTables.isEmpty() || encodeData.isEmpty()) {
-      return new Search.Refused("not ISA-L: ec_init_tables or ec_encode_data is missing");
+    var updateData = symbols.find("ec_encode_data_update");
+    if (initTables.isEmpty() || encodeData.isEmpty() || updateData.isEmpty()) {
+      return new Search.Refused(
+          "not ISA-L: ec_init_tables, ec_encode_data or ec_encode_data_update is missing");
     }
-    return new Search.Found(new NativeKernel(initTables.get(), encodeData.get()));
+    return new Search.Found(new NativeKernel(initTables.get(), encodeData.get(), updateData.get()));
   }
 
   @Override
@@ -118,6 +127,30 @@ public final class NativeKernel implements Kernel {
       } finally {
         Reference.reachabilityFence(work);
       }
+    }
+
+    @Override
+    public void add(int column, MemorySegment input, MemorySegment[] outputs, long length) {
+      boolean fits = input.isNative() && length <= Integer.MAX_VALUE;
+      for (var output : outputs) {
+        fits &= output.isNative();
+      }
+      if (!fits) {
+        super.add(column, input, outputs, length);
+        return;
+      }
+      var work = POOL.acquire();
+      for (int i = 0; i < rowCount; i++) {
+        work.foreign.setAtIndex(ValueLayout.JAVA_LONG, i, outputs[i].address());
+      }
+      try {
+        updateData.invokeExact((int) length, k, rowCount, column, tables, input, work.foreign);
+      } catch (Throwable e) {
+        throw foreignFailure(e);
+      } finally {
+        Reference.reachabilityFence(outputs);
+      }
+      POOL.release(work);
     }
 
     @Override

@@ -13,8 +13,10 @@ import org.junit.jupiter.api.Test;
 
 class NativeKernelTest {
   @Test
-  void a_library_with_both_functions_is_accepted() {
-    assertThat(NativeKernel.search(libraryWith("ec_init_tables", "ec_encode_data")))
+  void a_library_with_all_functions_is_accepted() {
+    assertThat(
+            NativeKernel.search(
+                libraryWith("ec_init_tables", "ec_encode_data", "ec_encode_data_update")))
         .isInstanceOf(NativeKernel.Search.Found.class);
   }
 
