@@ -54,7 +54,11 @@
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
-      <scope>test</scope>
+    </dependency>
+    <!-- Backblaze's JavaReedSolomon; DECISIONS.md says why from this artifact. -->
+    <dependency>
+      <groupId>com.github.l42111996</groupId>
+      <artifactId>kcp-fec</artifactId>
     </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>

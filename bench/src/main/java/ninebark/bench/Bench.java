@@ -2,6 +2,7 @@ package ninebark.bench;
 
 import java.util.concurrent.Callable;
 import ninebark.bench.ceiling.BenchCeiling;
+import ninebark.bench.codec.BenchCodec;
 import ninebark.bench.profile.BenchProfile;
 import ninebark.bench.report.BenchCompare;
 import picocli.CommandLine;
@@ -9,11 +10,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code ninebark bench}: benchmarks for S3 endpoints and for this machine. */
+/** {@code ninebark bench}: benchmarks for erasure codecs, S3 endpoints and this machine. */
 @Command(
     name = "bench",
-    description = "Benchmark S3 endpoints and the limits of this machine.",
+    description = "Benchmark erasure codecs, S3 endpoints and the limits of this machine.",
     subcommands = {
+      BenchCodec.class,
       LoadCommand.class,
       BenchProfile.class,
       BenchCompare.class,

@@ -4,20 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
+import tools.jackson.databind.json.JsonMapper;
 
-/** The files of the packages; {@code deploy/package/test} installs the packages themselves. */
+/**
+ * The three uses of Ninebark, from the files that all packages share; {@code deploy/package/test}
+ * installs the packages themselves.
+ */
 class PackageIT {
-  @TempDir Path folder;
+  @TempDir static Path folder;
+  private static Path files;
 
-  @Test
-  void packaged_files_store_objects_with_their_own_java_and_without_a_temporary_folder()
-      throws Exception {
-    var files = folder.resolve("with a blank");
+  @BeforeAll
+  static void makeFiles() throws Exception {
+    files = folder.resolve("with a blank");
     var build =
         new ProcessBuilder("package/build", "files", files.toString())
             .redirectErrorStream(true)
@@ -28,7 +35,43 @@ class PackageIT {
     Files.setLastModifiedTime(
         Files.createFile(files.resolve("lib/ninebark.aot")),
         Files.getLastModifiedTime(files.resolve("lib/ninebark.jar")));
+  }
 
+  private static String run(String arguments) throws Exception {
+    var command = new ArrayList<>(List.of(files.resolve("ninebark").toString()));
+    command.addAll(List.of(arguments.split(" ", -1)));
+    return Program.run(
+        new ProcessBuilder(command).directory(folder.toFile()), Duration.ofMinutes(5));
+  }
+
+  @Test
+  void packaged_files_compute_durability() throws Exception {
+    assertThat(run("durability --scheme rs:6,2 --repair 6h")).contains("RS(6,2): 9.4 nines");
+  }
+
+  @Test
+  void packaged_files_compare_coders_with_the_figures_of_the_durability_command() throws Exception {
+    var table =
+        run(
+            "bench codec --scheme rs:6,2 lrc:4,2,2 3x --coder doubling,backblaze,copy --size 4KiB"
+                + " --warmup 0s --time 5ms --iterations 2 --html codecs.html --json codecs.json");
+
+    for (var row : List.of("RS(6,2) +doubling", "RS(6,2) +backblaze", "LRC(4,2,2) +doubling")) {
+      assertThat(table).containsPattern(row.replaceAll("[()]", "\\\\$0") + "( +[\\d.]+ +\\S+%){3}");
+    }
+    assertThat(folder.resolve("codecs.html")).content().contains("<title>backblaze, 4KiB: ");
+    var schemes = JsonMapper.shared().readTree(folder.resolve("codecs.json")).path("schemes");
+    assertThat(schemes).hasSize(3);
+    for (var scheme : schemes) {
+      var name = scheme.path("name").asString();
+      assertThat(run("durability --scheme " + name))
+          .contains(name + ": " + scheme.path("nines").asString() + " nines");
+    }
+  }
+
+  @Test
+  void packaged_files_store_objects_with_their_own_java_and_without_a_temporary_folder()
+      throws Exception {
     try (var store =
             StoreProcess.startPackaged(
                 List.of(files.resolve("ninebark").toString()),

@@ -1,13 +1,16 @@
 package ninebark.bench.report;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
 
 /** {@code ninebark bench compare}. */
 @Command(
@@ -30,21 +33,50 @@ public final class BenchCompare implements Callable<Integer> {
 
   @Option(
       names = "--fail-if-worse",
-      description = "Exit with 1 if the total throughput is significantly lower.")
+      description =
+          "Exit with 1 if the total throughput, or a coder's speed, is significantly lower.")
   private boolean failIfWorse;
 
   @Override
   public Integer call() {
-    Report before;
-    Report after;
     try {
-      before = Report.read(first);
-      after = Report.read(second);
+      if (isOfCodecs(first) != isOfCodecs(second)) {
+        throw new IOException("found one report of bench codec, expected two or none");
+      }
+      boolean isWorse =
+          isOfCodecs(first)
+              ? compare(CodecReport.read(first), CodecReport.read(second))
+              : compare(Report.read(first), Report.read(second));
+      return isWorse && failIfWorse ? WORSE : 0;
+    } catch (NoSuchFileException missing) {
+      System.err.println("ninebark bench: " + missing.getFile() + ": found no such file");
+      return UNREADABLE;
     } catch (IOException unreadable) {
       System.err.println("ninebark bench: " + unreadable.getMessage());
       return UNREADABLE;
     }
-    warn(before, after);
+  }
+
+  private static boolean isOfCodecs(Path file) throws IOException {
+    return Report.read(file, JsonNode.class)
+        .path("command")
+        .asString("")
+        .equals(CodecReport.COMMAND);
+  }
+
+  /** Prints the comparison, and returns true if the second result is worse. */
+  private static boolean compare(CodecReport before, CodecReport after) {
+    warn(before.machine(), after.machine(), before.parameters(), after.parameters());
+    var comparison = CodecComparison.of(before, after);
+    System.out.print(comparison.text());
+    return comparison.isWorse();
+  }
+
+  private static boolean compare(Report before, Report after) {
+    if (!before.command().equals(after.command())) {
+      System.out.println("note: " + before.command() + " compared with " + after.command());
+    }
+    warn(before.machine(), after.machine(), before.parameters(), after.parameters());
     boolean worse = false;
     var operation = "";
     for (var finding : ResultComparison.of(before, after)) {
@@ -70,23 +102,23 @@ public final class BenchCompare implements Callable<Integer> {
           "one run per side does not show the variation between runs;"
               + " use --repeat 3 or more for reliable intervals");
     }
-    return worse && failIfWorse ? WORSE : 0;
+    return worse;
   }
 
   /** Prints all other differences between the reports, which may explain a changed result. */
-  private static void warn(Report before, Report after) {
-    if (!before.command().equals(after.command())) {
-      System.out.println("note: " + before.command() + " compared with " + after.command());
+  private static void warn(
+      Machine machineBefore,
+      Machine machineAfter,
+      Map<String, String> before,
+      Map<String, String> after) {
+    if (!machineBefore.equals(machineAfter)) {
+      System.out.println("note: the machines differ: " + machineBefore + " / " + machineAfter);
     }
-    if (!before.machine().equals(after.machine())) {
-      System.out.println(
-          "note: the machines differ: " + before.machine() + " / " + after.machine());
-    }
-    var names = new TreeSet<>(before.parameters().keySet());
-    names.addAll(after.parameters().keySet());
+    var names = new TreeSet<>(before.keySet());
+    names.addAll(after.keySet());
     for (var name : names) {
-      var one = before.parameters().getOrDefault(name, "nothing");
-      var other = after.parameters().getOrDefault(name, "nothing");
+      var one = before.getOrDefault(name, "nothing");
+      var other = after.getOrDefault(name, "nothing");
       if (!one.equals(other)) {
         System.out.println("note: " + name + " is " + one + " / " + other);
       }

@@ -3,6 +3,8 @@ package ninebark.bench.report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The properties of the machine that matter for a result, without its host name. */
 public record Machine(String cpu, int cores, long memoryBytes, String os, String java) {
@@ -13,6 +15,25 @@ public record Machine(String cpu, int cores, long memoryBytes, String os, String
         memory(),
         System.getProperty("os.name") + " " + System.getProperty("os.version"),
         System.getProperty("java.vm.name") + " " + Runtime.version());
+  }
+
+  /** Returns those instruction sets of the CPU that decide the speed of erasure coders. */
+  public static List<String> vectorInstructions() {
+    var cpu = Path.of("/proc/cpuinfo");
+    var flags = List.of(field(cpu, "flags", field(cpu, "Features", "")).split(" ", -1));
+    return Stream.of("ssse3", "avx2", "avx512bw", "gfni", "asimd", "sve")
+        .filter(flags::contains)
+        .toList();
+  }
+
+  /** Returns the size of the CPU's third-level cache, or 0 if it is unknown. */
+  public static long lastCacheBytes() {
+    try {
+      var size = Files.readString(Path.of("/sys/devices/system/cpu/cpu0/cache/index3/size"));
+      return Long.parseLong(size.strip().replace("K", "")) * 1024;
+    } catch (IOException | NumberFormatException unknown) {
+      return 0;
+    }
   }
 
   private static long memory() {

@@ -80,25 +80,32 @@ public record Report(
   public record ErrorCount(String code, long count, String message) {}
 
   public void write(Path file) throws IOException {
+    write(this, file);
+  }
+
+  static void write(Record report, Path file) throws IOException {
     try {
-      Files.writeString(file, mapper().writeValueAsString(this) + "\n");
+      Files.writeString(file, mapper().writeValueAsString(report) + "\n");
     } catch (JacksonException notJson) {
       throw new IOException(file + ": " + notJson.getOriginalMessage(), notJson);
     }
   }
 
   public static Report read(Path file) throws IOException {
-    var text = Files.readString(file);
-    Report report;
-    try {
-      report = mapper().readValue(text, Report.class);
-    } catch (JacksonException notJson) {
-      throw new IOException(file + " is not a benchmark report: " + notJson.getOriginalMessage());
-    }
+    var report = read(file, Report.class);
     if (report.format() != FORMAT || report.runs() == null) {
       throw new IOException(file + " is not a benchmark report of format " + FORMAT);
     }
     return report;
+  }
+
+  static <T> T read(Path file, Class<T> type) throws IOException {
+    var text = Files.readString(file);
+    try {
+      return mapper().readValue(text, type);
+    } catch (JacksonException notJson) {
+      throw new IOException(file + " is not a benchmark report: " + notJson.getOriginalMessage());
+    }
   }
 
   private static JsonMapper mapper() {

@@ -1,0 +1,394 @@
+package ninebark.bench.codec;
+
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ninebark.bench.codec.CodecPlan.Cache;
+import ninebark.bench.codec.CodecPlan.Entrant;
+import ninebark.bench.coder.BuiltInCoder;
+import ninebark.bench.coder.CoderSource;
+import ninebark.bench.coder.Shape;
+import ninebark.bench.report.CodecPage;
+import ninebark.bench.report.CodecReport;
+import ninebark.bench.report.CodecTable;
+import ninebark.bench.report.Machine;
+import ninebark.bench.report.Progress;
+import ninebark.bench.units.ByteSizeConverter;
+import ninebark.bench.units.TimeSpanConverter;
+import ninebark.storagenode.units.ByteSize;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code ninebark bench codec}. */
+@Command(
+    name = "codec",
+    description = {"Check erasure coders, and compare their speed and that of code families.", ""},
+    footer = {
+      "",
+      "Examples:",
+      "  ninebark bench codec --html codecs.html",
+      "  ninebark bench codec --scheme rs:17,3 --size 1MiB --cache hot,cold --threads 1,4",
+      "  ninebark bench codec --library ./libmine.so --coder isa-l --forks 3 --json mine.json",
+      "",
+      "bench/README.md shows how to add a coder.",
+      "Exit codes: 0 success, 1 a coder failed or has no result, 2 wrong usage."
+    })
+public final class BenchCodec implements Callable<Integer> {
+  private static final int CODER_FAILED = 1;
+  private static final long MAX_SHARD_BYTES = 256L << 20;
+  private static final int MAX_THREADS = 1024;
+
+  /** Cold stripes are this many times as large as the CPU's last cache, within these limits. */
+  private static final int COLD_FACTOR = 8;
+
+  private static final long MIN_COLD_BYTES = 256L << 20;
+  private static final long MAX_COLD_BYTES = 1L << 30;
+
+  private static final Pattern NAMED = Pattern.compile("([\\w.+-]+)=(.*)", Pattern.DOTALL);
+
+  @Spec private CommandSpec spec;
+
+  @Option(
+      names = "--scheme",
+      paramLabel = "SCHEME",
+      arity = "1..*",
+      description =
+          "Replication (3x), Reed-Solomon (rs:6,2) or LRC (lrc:12,2,2), separated by blanks."
+              + " Default: rs:6,2 rs:10,4 lrc:12,2,2 3x.")
+  private List<String> schemes = List.of("rs:6,2", "rs:10,4", "lrc:12,2,2", "3x");
+
+  @Option(
+      names = "--operation",
+      paramLabel = "NAME",
+      split = ",",
+      description = "${COMPLETION-CANDIDATES}. Default: encode,repair,decode.")
+  private List<Operation> operations =
+      List.of(Operation.ENCODE, Operation.REPAIR, Operation.DECODE);
+
+  @Option(
+      names = "--size",
+      paramLabel = "BYTES",
+      split = ",",
+      converter = ByteSizeConverter.class,
+      description = "Sizes of one shard. Default: 4KiB,64KiB,1MiB.")
+  private List<ByteSize> sizes = Stream.of("4KiB", "64KiB", "1MiB").map(ByteSize::parse).toList();
+
+  @Option(
+      names = "--range",
+      paramLabel = "BYTES",
+      converter = ByteSizeConverter.class,
+      description = "Bytes of a degraded read, for the operation range. Default: 4KiB.")
+  private Optional<ByteSize> range = Optional.empty();
+
+  @Option(
+      names = "--cache",
+      paramLabel = "STATE",
+      split = ",",
+      description = "hot (one stripe) or cold (more stripes than the CPU caches). Default: hot.")
+  private List<Cache> caches = List.of(Cache.hot);
+
+  @Option(
+      names = "--threads",
+      paramLabel = "COUNT",
+      split = ",",
+      description = "Threads, each with its own coder and stripes. Default: 1.")
+  private List<Integer> threads = List.of(1);
+
+  @Option(
+      names = "--coder",
+      paramLabel = "NAME",
+      split = ",",
+      description =
+          "Built-in coders: table, doubling, isa-l, backblaze, copy; or none. Default: all that"
+              + " are installed.")
+  private List<String> builtIn = List.of();
+
+  @Option(names = "--jar", paramLabel = "[NAME=]FILE", description = "Add a coder for the JVM.")
+  private List<String> jars = List.of();
+
+  @Option(
+      names = "--library",
+      paramLabel = "[NAME=]FILE",
+      description = "Add a coder in a shared library.")
+  private List<String> libraries = List.of();
+
+  @Option(
+      names = "--external",
+      paramLabel = "[NAME=]COMMAND",
+      description = "Add a coder that is a program.")
+  private List<String> externals = List.of();
+
+  @Option(names = "--html", paramLabel = "FILE", description = "Write a page with plots.")
+  private Optional<Path> html = Optional.empty();
+
+  @Option(
+      names = "--json",
+      paramLabel = "FILE",
+      description = "Write all samples, for bench compare.")
+  private Optional<Path> json = Optional.empty();
+
+  @Option(names = "--csv", paramLabel = "FILE", description = "Write a line per result.")
+  private Optional<Path> csv = Optional.empty();
+
+  @Option(
+      names = "--forks",
+      paramLabel = "COUNT",
+      description =
+          "JVMs per coder and scheme. With 3 or more, intervals include the variation between"
+              + " processes. Default: ${DEFAULT-VALUE}.")
+  private int forks = 1;
+
+  @Option(
+      names = "--iterations",
+      paramLabel = "COUNT",
+      description = "Samples per result and fork. Default: ${DEFAULT-VALUE}.")
+  private int iterations = 5;
+
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      converter = TimeSpanConverter.class,
+      description = "Duration of one sample. Default: 25ms.")
+  private Duration time = Duration.ofMillis(25);
+
+  @Option(
+      names = "--warmup",
+      paramLabel = "TIME",
+      converter = TimeSpanConverter.class,
+      description = "Warm-up of each fork. Default: 1s.")
+  private Duration warmUp = Duration.ofSeconds(1);
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = TimeSpanConverter.class,
+      description = "A coder hangs if one step takes longer. Default: 30s.")
+  private Duration timeout = Duration.ofSeconds(30);
+
+  @Option(
+      names = "--patterns",
+      paramLabel = "COUNT",
+      description =
+          "Check a sample of this size if a scheme has more erasure patterns. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private int patterns = 2500;
+
+  @Option(
+      names = "--seed",
+      paramLabel = "NUMBER",
+      description = "Seed of the check's data and sample. Default: ${DEFAULT-VALUE}.")
+  private long seed = 1;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    CodecPlan plan;
+    List<CodecReport.Scheme> figures;
+    try {
+      plan = plan();
+      figures = plan.schemes().stream().map(shape -> SchemeFigures.of(shape, plan)).toList();
+    } catch (IllegalArgumentException wrong) {
+      throw new CommandLine.ParameterException(spec.commandLine(), wrong.getMessage(), wrong);
+    }
+    var startedAt = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    CodecRun.Results results;
+    try (var jvms = new Forks(plan.memoryBytes());
+        var progress = Progress.standard()) {
+      results = new CodecRun(plan, jvms, progress).run();
+    }
+    var report = report(plan, figures, startedAt, results);
+    var out = spec.commandLine().getOut();
+    out.print(CodecTable.text(report));
+    if (builtIn.isEmpty() && !BuiltInCoder.ISAL.isInstalled()) {
+      out.println("ISA-L is not installed. Debian and Ubuntu: apt install libisal2");
+    }
+    out.flush();
+    if (json.isPresent()) {
+      report.write(json.get());
+    }
+    if (csv.isPresent()) {
+      Files.writeString(csv.get(), CodecTable.csv(report));
+    }
+    if (html.isPresent()) {
+      Files.writeString(html.get(), CodecPage.html(report));
+    }
+    return report.problems().isEmpty() ? CommandLine.ExitCode.OK : CODER_FAILED;
+  }
+
+  private CodecPlan plan() {
+    var shapes = schemes.stream().map(BenchCodec::shape).distinct().toList();
+    sizes.forEach(size -> require("--size", size.bytes(), 1, MAX_SHARD_BYTES));
+    range.ifPresent(size -> require("--range", size.bytes(), 1, MAX_SHARD_BYTES));
+    if (range.isPresent() && !operations.contains(Operation.RANGE)) {
+      throw new IllegalArgumentException("--range: expected --operation range as well");
+    }
+    threads.forEach(count -> require("--threads", count, 1, MAX_THREADS));
+    require("--forks", forks, 1, 1000);
+    require("--iterations", iterations, 2, 10_000);
+    require("--patterns", patterns, 1, 1_000_000);
+    require("--time in ms", time.toMillis(), 1, Duration.ofHours(1).toMillis());
+    require("--warmup in s", warmUp.toSeconds(), 0, Duration.ofHours(1).toSeconds());
+    require("--timeout in s", timeout.toSeconds(), 1, Duration.ofDays(1).toSeconds());
+    Stream.of(html, json, csv).flatMap(Optional::stream).forEach(BenchCodec::requireWritable);
+    var plan =
+        new CodecPlan(
+            coders(shapes),
+            shapes,
+            operations.stream().distinct().toList(),
+            sizes.stream().map(ByteSize::bytes).distinct().sorted().toList(),
+            range.orElse(ByteSize.parse("4KiB")).bytes(),
+            caches.stream().distinct().toList(),
+            Math.clamp(COLD_FACTOR * Machine.lastCacheBytes(), MIN_COLD_BYTES, MAX_COLD_BYTES),
+            threads.stream().distinct().toList(),
+            forks,
+            iterations,
+            time,
+            warmUp,
+            timeout,
+            patterns,
+            seed);
+    long memory = Machine.current().memoryBytes();
+    if (memory > 0 && plan.memoryBytes() > memory / 4) {
+      throw new IllegalArgumentException(
+          "--size and --threads: the stripes need %s, expected at most a quarter of the memory, %s"
+              .formatted(new ByteSize(plan.memoryBytes()), new ByteSize(memory / 4)));
+    }
+    return plan;
+  }
+
+  private static Shape shape(String text) {
+    try {
+      return Shape.parse(text);
+    } catch (IllegalArgumentException wrong) {
+      throw new IllegalArgumentException("--scheme: " + wrong.getMessage(), wrong);
+    }
+  }
+
+  private static void require(String option, long found, long least, long most) {
+    if (found < least || found > most) {
+      throw new IllegalArgumentException(
+          "%s: found %d, expected %d to %d".formatted(option, found, least, most));
+    }
+  }
+
+  /** Fails before the run, so that its results are not lost. */
+  private static void requireWritable(Path file) {
+    if (Files.isDirectory(file)
+        || !Files.isWritable(Files.exists(file) ? file : file.toAbsolutePath().getParent())) {
+      throw new IllegalArgumentException(file + ": expected a file that this user may write");
+    }
+  }
+
+  private List<Entrant> coders(List<Shape> shapes) {
+    var coders = new ArrayList<Entrant>();
+    for (var coder : builtInCoders(shapes)) {
+      coders.add(new Entrant(coder.toString(), coder.description(), coder.source()));
+    }
+    jars.forEach(text -> coders.add(added("--jar", CoderSource.Kind.JAR, text)));
+    libraries.forEach(text -> coders.add(added("--library", CoderSource.Kind.LIBRARY, text)));
+    externals.forEach(text -> coders.add(added("--external", CoderSource.Kind.EXTERNAL, text)));
+    if (coders.isEmpty()) {
+      throw new IllegalArgumentException(
+          "found no coder for these schemes; add one with --jar, --library or --external");
+    }
+    var names = new HashSet<String>();
+    for (var coder : coders) {
+      if (!names.add(coder.name())) {
+        throw new IllegalArgumentException(
+            "found two coders called '%s'; name one as in --jar NAME=FILE".formatted(coder.name()));
+      }
+    }
+    return coders;
+  }
+
+  private List<BuiltInCoder> builtInCoders(List<Shape> shapes) {
+    if (builtIn.isEmpty()) {
+      return Arrays.stream(BuiltInCoder.values())
+          .filter(coder -> shapes.stream().anyMatch(coder::supports) && coder.isInstalled())
+          .toList();
+    }
+    var named =
+        builtIn.stream().filter(it -> !it.equals("none")).map(BuiltInCoder::named).distinct();
+    var chosen = named.toList();
+    if (!chosen.stream().allMatch(BuiltInCoder::isInstalled)) {
+      throw new IllegalArgumentException(
+          "--coder isa-l: found no libisal.so.2. Debian and Ubuntu: apt install libisal2");
+    }
+    return chosen;
+  }
+
+  private static Entrant added(String option, CoderSource.Kind kind, String text) {
+    var named = NAMED.matcher(text);
+    var location = (named.matches() ? named.group(2) : text).strip();
+    boolean isFile = kind != CoderSource.Kind.EXTERNAL;
+    if (isFile ? !Files.isRegularFile(Path.of(location)) : location.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s: found '%s', expected %s"
+              .formatted(option, location, isFile ? "a file that exists" : "a command"));
+    }
+    // Of "python3 mine.py --fast", the script.
+    var file = isFile ? location : location.replaceAll("\\s+-.*", "").replaceAll(".*\\s", "");
+    var name =
+        file.replaceAll(".*/", "").replaceAll("^lib(?=.+\\.(so|dylib))|(?<=.)\\.[a-z].*", "");
+    return new Entrant(
+        named.matches() ? named.group(1) : name,
+        option + " " + location,
+        new CoderSource(kind, isFile ? Path.of(location).toAbsolutePath().toString() : location));
+  }
+
+  private static CodecReport report(
+      CodecPlan plan,
+      List<CodecReport.Scheme> figures,
+      Instant startedAt,
+      CodecRun.Results results) {
+    var coders = new LinkedHashMap<String, String>();
+    plan.coders().forEach(coder -> coders.put(coder.name(), coder.description()));
+    var operations = new LinkedHashMap<String, String>();
+    plan.operations().forEach(it -> operations.put(it.toString(), it.explanation()));
+    return new CodecReport(
+        CodecReport.FORMAT,
+        CodecReport.COMMAND,
+        startedAt.toString(),
+        parameters(plan),
+        Machine.current(),
+        Machine.vectorInstructions(),
+        coders,
+        operations,
+        SchemeFigures.assumptions(),
+        figures,
+        results.rows(),
+        results.memoryCopy());
+  }
+
+  private static Map<String, String> parameters(CodecPlan plan) {
+    var parameters = new LinkedHashMap<String, String>();
+    parameters.put("forks", String.valueOf(plan.forks()));
+    parameters.put("iterations", String.valueOf(plan.iterations()));
+    parameters.put("time", plan.iterationTime().toMillis() + "ms");
+    parameters.put("warmup", plan.warmUp().toMillis() + "ms");
+    parameters.put("seed", String.valueOf(plan.seed()));
+    if (plan.caches().contains(Cache.cold)) {
+      parameters.put("cold stripes", new ByteSize(plan.coldBytes()).toString());
+    }
+    // Not properties, which may contain secrets, on a page that is made to be shared.
+    var options = ManagementFactory.getRuntimeMXBean().getInputArguments().stream();
+    parameters.put("JVM", String.join(" ", options.filter(it -> it.startsWith("-X")).toList()));
+    return parameters;
+  }
+}

@@ -1,0 +1,90 @@
+package ninebark.bench.codec;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import ninebark.bench.coder.CoderSource;
+import ninebark.bench.coder.Shape;
+
+/**
+ * The choices of one run.
+ *
+ * @param coldBytes size of the stripes that all threads together walk through with a cold cache
+ * @param iterations per case and fork
+ * @param warmUp per fork, rounded up to whole rounds through all cases
+ * @param timeout for one call of a coder
+ */
+record CodecPlan(
+    List<Entrant> coders,
+    List<Shape> schemes,
+    List<Operation> operations,
+    List<Long> shardSizes,
+    long rangeBytes,
+    List<Cache> caches,
+    long coldBytes,
+    List<Integer> threadCounts,
+    int forks,
+    int iterations,
+    Duration iterationTime,
+    Duration warmUp,
+    Duration timeout,
+    int patternLimit,
+    long seed) {
+
+  enum Cache {
+    hot,
+    cold
+  }
+
+  /** A coder with its name in the results. */
+  record Entrant(String name, String description, CoderSource source) {}
+
+  /** Returns the cases for a coder that supports these operations. */
+  List<Case> cases(Set<Operation> supported, int threads, long batchBytes) {
+    var cases = new ArrayList<Case>();
+    for (var cache : caches) {
+      long cold = cache == Cache.cold ? coldBytes / threads : 0;
+      for (var operation : operations.stream().filter(supported::contains).toList()) {
+        for (long size : operation == Operation.RANGE ? List.of(rangeBytes) : shardSizes) {
+          cases.add(new Case(operation, size, cold, batchBytes));
+        }
+      }
+    }
+    return cases;
+  }
+
+  /** Returns the most bytes that one fork has in shards. */
+  long memoryBytes() {
+    long most = 0;
+    for (var shape : schemes) {
+      most = Math.max(most, CoderCheck.STRIPE_COPIES * shape.n() * CoderCheck.stride(shardSizes));
+      for (int threads : threadCounts) {
+        for (var each : cases(Set.copyOf(operations), threads, 0)) {
+          most = Math.max(most, each.layout(shape).stride() * shape.n() * threads);
+        }
+      }
+    }
+    return most;
+  }
+
+  /** Returns the plan for the memory copy that is shown beside the coders. */
+  CodecPlan ofMemoryCopy() {
+    return new CodecPlan(
+        coders,
+        schemes,
+        List.of(Operation.ENCODE),
+        shardSizes,
+        rangeBytes,
+        caches,
+        coldBytes,
+        threadCounts,
+        forks,
+        iterations,
+        iterationTime,
+        warmUp,
+        timeout,
+        patternLimit,
+        seed);
+  }
+}

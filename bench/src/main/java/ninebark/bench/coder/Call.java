@@ -1,0 +1,38 @@
+package ninebark.bench.coder;
+
+import ninebark.erasure.ShardSet;
+
+/** A function of a {@link Coder}, with the shards that it gets and those that it must compute. */
+public record Call(Function function, ShardSet present, ShardSet wanted) {
+  public enum Function {
+    ENCODE,
+    DECODE,
+    VERIFY,
+    UPDATE
+  }
+
+  public static Call encode(Shape shape) {
+    return new Call(Function.ENCODE, shape.data(), shape.parity());
+  }
+
+  public static Call decode(ShardSet present, ShardSet wanted) {
+    return new Call(Function.DECODE, present, wanted);
+  }
+
+  public static Call verify(Shape shape) {
+    return new Call(Function.VERIFY, shape.all(), ShardSet.EMPTY);
+  }
+
+  public static Call update(Shape shape, int changed) {
+    return new Call(Function.UPDATE, ShardSet.of(changed), shape.parity());
+  }
+
+  /** Returns a letter per shard, for coders in other languages: present, wanted or neither. */
+  String states(int n) {
+    var states = new StringBuilder();
+    for (int shard = 0; shard < n; shard++) {
+      states.append(present.contains(shard) ? 'p' : wanted.contains(shard) ? 'w' : '-');
+    }
+    return states.toString();
+  }
+}

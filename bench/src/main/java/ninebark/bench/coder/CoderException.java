@@ -1,0 +1,23 @@
+package ninebark.bench.coder;
+
+/** A failure of a coder, with a message for its author. */
+public final class CoderException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  public CoderException(String message) {
+    super(message);
+  }
+
+  public CoderException(String message, Throwable cause) {
+    super(message, cause);
+  }
+
+  /** Describes anything that a coder threw. The author of a Java coder needs its type and place. */
+  public static String describe(Throwable thrown) {
+    if (thrown instanceof CoderException) {
+      return thrown.getMessage();
+    }
+    var frames = thrown.getStackTrace();
+    return "threw " + thrown + (frames.length == 0 ? "" : " at " + frames[0]);
+  }
+}

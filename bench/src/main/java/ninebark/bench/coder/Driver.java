@@ -1,0 +1,38 @@
+package ninebark.bench.coder;
+
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+
+/**
+ * A running coder for one scheme, with the memory that it codes. Functions that the coder does not
+ * have throw {@link UnsupportedOperationException}.
+ *
+ * <p>Threads: one at a time.
+ */
+public sealed interface Driver extends AutoCloseable permits InProcessDriver, ExternalDriver {
+  /** A call whose arguments are prepared, so that their preparation is not timed. */
+  interface Batch {
+    /**
+     * Calls the coder {@code count} times, for consecutive stripes or always for the only one.
+     * Returns false if a verification found a mismatch.
+     */
+    boolean run(int firstStripe, int count);
+  }
+
+  /**
+   * @param stride the largest of all layouts that will be used
+   */
+  static Driver of(Coder coder, Shape shape, long stride) {
+    return new InProcessDriver(coder, shape, stride);
+  }
+
+  MemorySegment shard(Layout layout, int stripe, int shard);
+
+  Batch prepare(Call call, Layout layout);
+
+  /** See {@link Coder#repairReads}. */
+  List<Coder.Read> repairReads(int lost, long shardBytes);
+
+  @Override
+  void close();
+}

@@ -1,0 +1,163 @@
+package ninebark.bench.coder;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.BufferedReader;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Drives a coder in another process. The shards lie in a file that both processes map, so only
+ * short lines pass the pipes. bench/README.md describes the protocol.
+ */
+final class ExternalDriver implements Driver {
+  private static final Duration EXIT_TIME = Duration.ofSeconds(2);
+
+  private final int n;
+  private final MemorySegment memory;
+  private final Process process;
+  private final BufferedWriter requests;
+  private final BufferedReader replies;
+
+  private ExternalDriver(int n, MemorySegment memory, Process process) {
+    this.n = n;
+    this.memory = memory;
+    this.process = process;
+    this.requests = process.outputWriter(UTF_8);
+    this.replies = process.inputReader(UTF_8);
+  }
+
+  /** Starts a shell command. Returns nothing if its program does not support the scheme. */
+  static Optional<Driver> start(String command, Shape shape, long stride, Path folder)
+      throws IOException {
+    var file = Files.createTempFile(folder, "shards", "");
+    try (var channel = FileChannel.open(file, READ, WRITE)) {
+      var memory =
+          channel.map(FileChannel.MapMode.READ_WRITE, 0, shape.n() * stride, Arena.ofAuto());
+      var words = new ArrayList<>(List.of("sh", "-c", command + " \"$@\"", "sh", file.toString()));
+      List.of(shape.k(), shape.l(), shape.m()).forEach(number -> words.add(number.toString()));
+      var process = new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.INHERIT);
+      var driver = new ExternalDriver(shape.n(), memory, process.start());
+      try {
+        expectOk(driver.reply());
+        return Optional.of(driver);
+      } catch (UnsupportedOperationException unsupported) {
+        driver.close();
+        return Optional.empty();
+      } catch (CoderException failed) {
+        driver.close();
+        throw failed;
+      }
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  @Override
+  public MemorySegment shard(Layout layout, int stripe, int shard) {
+    return memory.asSlice(
+        layout.offset() + stripe * layout.step() + shard * layout.stride(), layout.shardBytes());
+  }
+
+  @Override
+  public Batch prepare(Call call, Layout layout) {
+    var start =
+        call.function().name().toLowerCase(Locale.ROOT)
+            + (" " + call.states(n) + " " + layout.shardBytes() + " ");
+    var distances = " " + layout.stride() + " " + layout.step() + " ";
+    return (first, count) -> {
+      var reply = ask(start + (layout.offset() + first * layout.step()) + distances + count);
+      if (call.function() == Call.Function.VERIFY && reply.equals("mismatch")) {
+        return false;
+      }
+      expectOk(reply);
+      return true;
+    };
+  }
+
+  @Override
+  public List<Coder.Read> repairReads(int lost, long shardBytes) {
+    var reply = ask("reads " + lost + " " + shardBytes);
+    var words = reply.split(" +", -1);
+    var reads = new ArrayList<Coder.Read>();
+    for (var word : words) {
+      if (!word.matches("\\d{1,3}:\\d{1,18}:\\d{1,18}")) {
+        throw new CoderException(
+            "replied '" + reply + "', expected SHARD:OFFSET:LENGTH ... or 'unsupported'");
+      }
+      var numbers = word.split(":", -1);
+      reads.add(
+          new Coder.Read(
+              Integer.parseInt(numbers[0]),
+              Long.parseLong(numbers[1]),
+              Long.parseLong(numbers[2])));
+    }
+    return reads;
+  }
+
+  private String ask(String request) {
+    try {
+      requests.write(request);
+      requests.write('\n');
+      requests.flush();
+    } catch (IOException closed) {
+      throw ended();
+    }
+    return reply();
+  }
+
+  private String reply() {
+    String line;
+    try {
+      line = replies.readLine();
+    } catch (IOException closed) {
+      throw ended();
+    }
+    if (line == null) {
+      throw ended();
+    }
+    if (line.strip().equals("unsupported")) {
+      throw new UnsupportedOperationException();
+    }
+    return line.strip();
+  }
+
+  private static void expectOk(String reply) {
+    if (!reply.equals("ok")) {
+      throw new CoderException("replied '" + reply + "', expected 'ok'");
+    }
+  }
+
+  private CoderException ended() {
+    return new CoderException(
+        hasExited() ? "ended with exit code " + process.exitValue() : "closed its pipes");
+  }
+
+  private boolean hasExited() {
+    try {
+      return process.waitFor(EXIT_TIME);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    var started = process.descendants().toList();
+    process.destroyForcibly();
+    started.forEach(ProcessHandle::destroyForcibly);
+  }
+}

@@ -1,0 +1,78 @@
+package ninebark.bench.coder;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.List;
+
+/** Calls a {@link Coder} in this JVM. */
+final class InProcessDriver implements Driver {
+  private static final int PAGE_BYTES = 4096;
+
+  private final Coder coder;
+  private final int n;
+  private final Arena arena = Arena.ofShared();
+
+  /** One array per shard, or one native segment for all. */
+  private final MemorySegment[] memory;
+
+  InProcessDriver(Coder coder, Shape shape, long stride) {
+    this.coder = coder;
+    this.n = shape.n();
+    if (coder.needsArrays()) {
+      memory = new MemorySegment[n];
+      Arrays.setAll(memory, _ -> MemorySegment.ofArray(new byte[Math.toIntExact(stride)]));
+    } else {
+      memory = new MemorySegment[] {unscoped(arena.allocate(n * stride, PAGE_BYTES))};
+    }
+  }
+
+  /**
+   * A check of the arena with each access would slow only those coders that are written in Java.
+   */
+  @SuppressWarnings("restricted") // the size is that of the allocation
+  private static MemorySegment unscoped(MemorySegment segment) {
+    return MemorySegment.ofAddress(segment.address()).reinterpret(segment.byteSize());
+  }
+
+  @Override
+  public MemorySegment shard(Layout layout, int stripe, int shard) {
+    long offset = layout.offset() + stripe * layout.step();
+    return memory.length == 1
+        ? memory[0].asSlice(offset + shard * layout.stride(), layout.shardBytes())
+        : memory[shard].asSlice(offset, layout.shardBytes());
+  }
+
+  @Override
+  public Batch prepare(Call call, Layout layout) {
+    var stripes = new MemorySegment[layout.stripeCount()][n];
+    for (int i = 0; i < stripes.length; i++) {
+      int stripe = i;
+      Arrays.setAll(stripes[i], shard -> shard(layout, stripe, shard));
+    }
+    int changed = call.present().stream().findFirst().orElse(0);
+    return (first, count) -> {
+      boolean matches = true;
+      for (int i = 0; i < count; i++) {
+        var shards = stripes[stripes.length == 1 ? 0 : first + i];
+        switch (call.function()) {
+          case ENCODE -> coder.encode(shards);
+          case DECODE -> coder.decode(shards, call.present(), call.wanted());
+          case VERIFY -> matches &= coder.verify(shards);
+          case UPDATE -> coder.update(shards, changed);
+        }
+      }
+      return matches;
+    };
+  }
+
+  @Override
+  public List<Coder.Read> repairReads(int lost, long shardBytes) {
+    return coder.repairReads(lost, shardBytes);
+  }
+
+  @Override
+  public void close() {
+    arena.close();
+  }
+}

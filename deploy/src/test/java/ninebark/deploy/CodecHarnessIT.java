@@ -1,0 +1,158 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code bench codec} with coders of users: the examples of its README, and broken ones. */
+class CodecHarnessIT {
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  private static final String BRIEFLY = " --size 4KiB --warmup 0s --time 5ms --iterations 2";
+
+  /** The C example with a fault, which the compiler's options choose. */
+  private static final String BROKEN =
+      """
+      #include <stdio.h>
+      #include <unistd.h>
+      #define coder_create good_create
+      #define coder_encode good_encode
+      #define coder_decode good_decode
+      #include "bench/examples/c/coder.c"
+      #undef coder_create
+      #undef coder_encode
+      #undef coder_decode
+      static int timed; // The check is the first process.
+      void *coder_create(int k, int l, int m) {
+        timed = !fopen(MARK, "wx");
+        return good_create(k, l, m);
+      }
+      void coder_encode(void *c, uint8_t **shards, size_t length) { good_encode(c, shards, length); }
+      void coder_decode(void *c, uint8_t **shards, size_t length, const char *states) {
+        good_decode(c, shards, length, states);
+        if (WHEN) FAULT;
+      }
+      """;
+
+  @TempDir Path folder;
+
+  /** Lets the folder look like a source tree, so that the README's commands work in it. */
+  @BeforeEach
+  void link() throws Exception {
+    for (var name : List.of("bench", "deploy")) {
+      Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
+    }
+    Files.createSymbolicLink(folder.resolve("ninebark"), ROOT.resolve("deploy/package/ninebark"));
+  }
+
+  private String shell(String script) throws Exception {
+    var shell = new ProcessBuilder("sh", "-ec", script).directory(folder.toFile());
+    var tools = System.getProperty("java.home") + "/bin";
+    shell.environment().merge("PATH", tools, (path, first) -> first + ":" + path);
+    shell.environment().put("NINEBARK_JAVA", tools + "/java");
+    shell.environment().put("NINEBARK_JAR", ROOT.resolve("deploy/target/ninebark.jar").toString());
+    // Speeds are not asserted, so the second compiler would only cost time.
+    shell.environment().put("NINEBARK_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    return Program.run(shell, TIMEOUT);
+  }
+
+  private void require(String program) throws Exception {
+    ClientTools.require(program, !shell("command -v " + program + " || true").isBlank());
+  }
+
+  /** Runs the README's commands for one example, and returns the lines of its CSV file. */
+  private List<String> example(String option, String options) throws Exception {
+    var commands =
+        Pattern.compile("```sh\n([^`]*" + option + " [^`]*)\n```")
+            .matcher(Files.readString(ROOT.resolve("bench/README.md")));
+    assertThat(commands.find()).isTrue();
+    shell(
+        commands.group(1)
+            + BRIEFLY
+            + " --coder none --scheme rs:4,2 lrc:4,2,2 --csv out.csv"
+            + " --operation encode,verify,repair,decode,range,update "
+            + options);
+    return Files.readAllLines(folder.resolve("out.csv"));
+  }
+
+  private void assertMeasured(List<String> csv, String coder, String setting, String... operations)
+      throws Exception {
+    assertThat(csv.stream().filter(line -> line.startsWith(coder + ",") && line.contains(setting)))
+        .map(line -> line.replaceFirst(".*\"RS\\(4,2\\)\",(\\w+)" + setting + "[1-9].*", "$1"))
+        .containsExactly(operations);
+    assertThat(folder.resolve("codecs.html")).content().contains("<title>" + coder + ", 4KiB: ");
+  }
+
+  @Test
+  void the_java_example_is_measured_with_several_threads() throws Exception {
+    var csv = example("--jar", "--threads 2");
+    assertMeasured(csv, "my-java", ",4096,hot,2,", "encode", "repair", "decode", "range");
+  }
+
+  @Test
+  void the_c_example_is_measured_and_two_runs_are_compared() throws Exception {
+    require("gcc");
+    var csv = example("--library", "--json a.json");
+    assertMeasured(csv, "my-c", ",4096,hot,1,", "encode", "repair", "decode", "range");
+    assertThat(shell("./ninebark bench compare --fail-if-worse a.json a.json"))
+        .containsPattern("RS\\(4,2\\) +my-c +decode .* \\+0.0 %");
+  }
+
+  @Test
+  void the_go_example_is_measured_with_all_operations_hot_and_cold() throws Exception {
+    require("go");
+    var csv = example("--external", "--cache hot,cold");
+    var all = new String[] {"encode", "verify", "repair", "decode", "range", "update"};
+    assertMeasured(csv, "klauspost", ",4096,hot,1,", all);
+    assertMeasured(csv, "klauspost", ",4096,cold,1,", all);
+  }
+
+  @Test
+  void a_coder_that_is_wrong_crashes_or_hangs_costs_only_its_own_row() throws Exception {
+    require("gcc");
+    Files.writeString(folder.resolve("broken.c"), BROKEN);
+    var pattern = "!strcmp(states, \"wpwp\")";
+    var libraries =
+        broken("wrong", pattern, "shards[2][9]++")
+            + broken("crashes", pattern, "*(volatile int *) 0 = 1")
+            + broken("late-wrong", "timed", "shards[0][9]++")
+            + broken("late-crash", "timed", "abort()")
+            + broken("late-hang", "timed", "for (;;) pause()");
+    var text =
+        shell(
+            "./ninebark bench codec --scheme rs:2,2 --operation decode --coder table --csv out.csv"
+                + (BRIEFLY + libraries)
+                + " --external 'hangs=echo ok; sleep 600; :' --external 'ends=exit 3; :'"
+                + " --timeout 15s || echo exit code $?");
+
+    assertThat(text)
+        .contains("exit code 1\n")
+        .containsPattern("wrong, RS\\(2,2\\): decode of lost shards \\{0,2}.*byte 9 of shard 2")
+        .containsPattern("crashes, RS\\(2,2\\): decode of lost shards \\{0,2}.*SEGV.*coder_decode")
+        .containsPattern("late-wrong, RS\\(2,2\\): timing of decode.*shard 0 is wrong")
+        .containsPattern("late-crash, RS\\(2,2\\): timing of decode.*crashed")
+        .containsPattern("late-hang, RS\\(2,2\\): timing of decode.*hangs")
+        .containsPattern("hangs, RS\\(2,2\\): encode.*hangs")
+        .contains("ends, RS(2,2): start: ended with exit code 3");
+    try (Stream<String> lines = Files.lines(folder.resolve("out.csv"))) {
+      assertThat(lines.map(line -> line.substring(0, line.indexOf(','))))
+          .containsExactly("coder", "table", "memory copy");
+    }
+  }
+
+  /** Compiles a broken coder, and returns the option that adds it. */
+  private String broken(String name, String when, String fault) throws Exception {
+    shell(
+        "gcc -shared -fPIC -o %1$s.so '-DMARK=\"%1$s.mark\"' '-DWHEN=%2$s' '-DFAULT=%3$s' broken.c"
+            .formatted(name, when, fault));
+    return " --library " + name + ".so";
+  }
+}
