@@ -33,7 +33,7 @@
     <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
     <conscrypt.version>2.10.0</conscrypt.version>
-    <zstd.version>1.5.7-9</zstd.version>
+    <zstd.version>1.5.7-28</zstd.version>
     <backblaze.version>1.5</backblaze.version>
     <jackson.version>3.2.2</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
@@ -59,14 +59,15 @@
     <nimbus.version>10.11.1</nimbus.version>
     <unboundid.version>7.0.7</unboundid.version>
     <hash4j.version>0.31.0</hash4j.version>
-    <parquet.version>1.64</parquet.version>
+    <parquet.version>2.3</parquet.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <axe.version>4.6.3</axe.version>
     <htm.version>3.1.1</htm.version>
-    <preact.version>10.28.0</preact.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <!-- The last one before CVE-2026-22028. The fix is in 10.28.2, which has no WebJar yet. -->
+    <preact.version>10.26.4</preact.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <errorprone.version>2.50.0</errorprone.version>

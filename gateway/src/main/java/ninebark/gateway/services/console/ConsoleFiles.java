@@ -53,7 +53,7 @@ final class ConsoleFiles {
           "uploads.js",
           "users.js");
 
-  private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
+  private static final String PREACT = "/META-INF/resources/webjars/preact/10.26.4/";
 
   /** The resources of libraries, by their names here. */
   private static final Map<String, String> LIBRARIES =
