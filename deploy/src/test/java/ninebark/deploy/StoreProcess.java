@@ -40,10 +40,10 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 import tools.jackson.databind.JsonNode;
 
 /** The packaged store in its own process, started like the launcher does. */
-final class StoreProcess implements AutoCloseable {
+public final class StoreProcess implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  static final String ACCESS_KEY = "TESTACCESSKEY";
-  static final String SECRET_KEY = "test-secret-key-1234567890";
+  public static final String ACCESS_KEY = "TESTACCESSKEY";
+  public static final String SECRET_KEY = "test-secret-key-1234567890";
 
   private static final StaticCredentialsProvider KEYS =
       StaticCredentialsProvider.create(AwsBasicCredentials.create(ACCESS_KEY, SECRET_KEY));

@@ -26,7 +26,7 @@ public final class TestStore implements AutoCloseable {
           RootCredentials.SECRET_VARIABLE, StoreProcess.SECRET_KEY);
 
   /** Configuration with a second account; {@link #otherClient} has the key of its root user. */
-  static final String OTHER_ACCOUNT =
+  public static final String OTHER_ACCOUNT =
       "accounts: [{id: %s, display-name: app, keys: [{access-key: APPKEY, secret-key: app-secret}]}]"
           .formatted("ab".repeat(32));
 
@@ -94,7 +94,7 @@ public final class TestStore implements AutoCloseable {
   }
 
   /** Returns the address of the S3 listener. */
-  URI endpoint() {
+  public URI endpoint() {
     return URI.create("http://" + HostPort.format(store.address()));
   }
 

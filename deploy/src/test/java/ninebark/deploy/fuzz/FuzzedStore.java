@@ -1,0 +1,319 @@
+package ninebark.deploy.fuzz;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ninebark.deploy.StoreProcess;
+import ninebark.deploy.TestStore;
+import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.QueryParameters;
+import ninebark.gateway.http.message.Target;
+import ninebark.gateway.protocol.digest.Sha256;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A whole store with its background workers, and the oracle of the fuzzer: no response is a server
+ * error, no stack trace is logged, and the store starts again. 501 is how S3 refuses a feature.
+ */
+final class FuzzedStore implements AutoCloseable {
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
+  private static final String CONFIG =
+      """
+      lifecycle: {day-length: 2 s}
+      gateway:
+        http: {trusted-proxies: [127.0.0.1]}
+        destinations: {hook: {url: "http://127.0.0.1:%d/"}}
+      """;
+
+  /** Requests that read what a write has stored. */
+  private static final List<String> READS =
+      List.of("GET /{bucket}?versions&metadata=true", "GET /{bucket}/key", "PUT /{bucket}/later");
+
+  private final Path data;
+  private final HttpServer webhook;
+  private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+  private final Queue<String> logged = new ConcurrentLinkedQueue<>();
+  private final AppenderBase<ILoggingEvent> appender =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          var cause = event.getThrowableProxy();
+          if (event.getLevel().isGreaterOrEqual(cause == null ? Level.ERROR : Level.WARN)) {
+            logged.add(event.getFormattedMessage() + "\n" + ThrowableProxyUtil.asString(cause));
+          }
+        }
+      };
+  private TestStore store;
+  private int sessionCount;
+
+  /** The kinds of buckets, with the request that makes a new bucket one. */
+  enum BucketKind {
+    PLAIN("GET /{bucket}"),
+    VERSIONED(
+        "PUT /{bucket}?versioning\n"
+            + "> <VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
+    LOCKED("GET /{bucket}?object-lock");
+
+    private final String request;
+
+    BucketKind(String request) {
+      this.request = request;
+    }
+  }
+
+  FuzzedStore(Path data) throws Exception {
+    this.data = data;
+    webhook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    webhook.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            var _ = exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(200, -1);
+          }
+        });
+    webhook.start();
+    start();
+  }
+
+  private void start() throws Exception {
+    var config = CONFIG.formatted(webhook.getAddress().getPort()) + TestStore.OTHER_ACCOUNT;
+    store = TestStore.start(data, config);
+    appender.start();
+    root.addAppender(appender);
+  }
+
+  /** Stops and starts the store, which must then accept writes. */
+  void restart() throws Exception {
+    root.detachAppender(appender);
+    store.close();
+    start();
+    var _ = session(BucketKind.PLAIN).value("bucket");
+  }
+
+  int sessionCount() {
+    return sessionCount;
+  }
+
+  Session session(BucketKind kind) {
+    return new Session("fuzz-" + sessionCount++, kind);
+  }
+
+  /** Requests with a bucket and identities of their own, which are created when first named. */
+  final class Session {
+    private final String name;
+    private final BucketKind kind;
+    private final Map<String, String> values = new HashMap<>();
+    private final List<String> faults = new ArrayList<>();
+
+    private Session(String name, BucketKind kind) {
+      this.name = name;
+      this.kind = kind;
+    }
+
+    /** Sends a request, reads back what it stored, and returns its status; 0 if it was cut off. */
+    int run(RequestText request) {
+      int status = status(send(request));
+      var line = request.head().getFirst();
+      if (status / 100 == 2 && line.matches("(PUT|POST|DELETE) /\\{bucket}.*")) {
+        var _ = send(new RequestText(line.replaceFirst("\\w+", "GET")));
+        READS.forEach(read -> send(new RequestText(read)));
+      }
+      for (var entry = logged.poll(); entry != null; entry = logged.poll()) {
+        faults.add("logged: " + entry);
+      }
+      if (!faults.isEmpty()) {
+        var text = "%s bucket:\n%s\n%s".formatted(kind, request, String.join("\n", faults));
+        faults.clear();
+        throw new AssertionError(text);
+      }
+      return status;
+    }
+
+    private String value(String placeholder) {
+      return switch (placeholder) {
+        case "etag" -> "841a2d689ad86bd1611447453c22c6fc";
+        case "other" -> "ab".repeat(32);
+        case "access-key" -> StoreProcess.ACCESS_KEY;
+        case "now" -> Instant.now().truncatedTo(ChronoUnit.MILLIS).toString().replace(':', '.');
+        case "owner" -> once(placeholder, "<ID>(.*?)<", "GET /");
+        case "account" -> once(placeholder, "<Account>(.*?)<", form("sts", "GetCallerIdentity"));
+        case "kms" ->
+            once(
+                placeholder,
+                "\"Arn\":\"(.*?)\"",
+                "POST /\nservice: kms\nx-amz-target: TrentService.CreateKey\n> {}");
+        case "version" ->
+            once(placeholder, "<VersionId>(.*?)<", "GET /{bucket}?versions&prefix=key");
+        case "upload" -> upload();
+        case "bucket" -> bucket();
+        case "name" -> identities();
+        default -> "{" + placeholder + "}";
+      };
+    }
+
+    private String once(String placeholder, String pattern, String request) {
+      if (!values.containsKey(placeholder)) {
+        var found = Pattern.compile(pattern).matcher(send(new RequestText(request)));
+        values.put(placeholder, found.find() ? found.group(1) : "none");
+      }
+      return values.get(placeholder);
+    }
+
+    private String upload() {
+      if (!values.containsKey("upload")) {
+        var _ = once("upload", "<UploadId>(.*?)<", "POST /{bucket}/key?uploads");
+        var _ = send(new RequestText("PUT /{bucket}/key?partNumber=1&uploadId={upload}\n> body"));
+      }
+      return values.get("upload");
+    }
+
+    private String bucket() {
+      if (values.putIfAbsent("bucket", name + "-bucket") == null) {
+        prepare(
+            "PUT /{bucket}\nx-amz-object-ownership: ObjectWriter\nx-amz-bucket-object-lock-enabled: "
+                + (kind == BucketKind.LOCKED),
+            kind.request,
+            "DELETE /{bucket}?publicAccessBlock",
+            "PUT /{bucket}/key\n> body",
+            "PUT /{bucket}/source\n> body",
+            "PUT /{bucket}/archived\nx-amz-storage-class: GLACIER\n> body");
+      }
+      return values.get("bucket");
+    }
+
+    private String identities() {
+      if (values.putIfAbsent("name", name) == null) {
+        var allow = "{\"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"sts:AssumeRole\",%s}]}";
+        prepare(
+            form("iam", "CreateUser&UserName={name}"),
+            form("iam", "CreateGroup&GroupName={name}"),
+            form("iam", "CreatePolicy&PolicyName={name}&PolicyDocument=")
+                + allow.formatted("\"Resource\":\"*\""),
+            form("iam", "CreateRole&RoleName={name}&AssumeRolePolicyDocument=")
+                + allow.formatted("\"Principal\":{\"AWS\":\"*\"}"));
+      }
+      return name;
+    }
+
+    private static String form(String service, String action) {
+      return "POST /\nservice: %s\ncontent-type: application/x-www-form-urlencoded\n> Action=%s"
+          .formatted(service, action);
+    }
+
+    private void prepare(String... requests) {
+      for (var request : requests) {
+        var response = send(new RequestText(request));
+        if (status(response) / 100 != 2) {
+          throw new IllegalStateException("cannot prepare: " + request + "\n" + response);
+        }
+      }
+    }
+
+    private String send(RequestText template) {
+      var request =
+          new RequestText(
+              PLACEHOLDER
+                  .matcher(template.text())
+                  .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1)))));
+      var response = exchange(request);
+      int status = status(response);
+      if (status >= 500 && status != 501) {
+        faults.add(request.head().getFirst() + " got " + response);
+      }
+      return response;
+    }
+  }
+
+  private static int status(String response) {
+    return response.length() < 12 ? 0 : Integer.parseInt(response, 9, 12, 10);
+  }
+
+  private String exchange(RequestText request) {
+    var body = request.body().getBytes(UTF_8);
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), store.endpoint().getPort())) {
+      socket.setSoTimeout(60_000);
+      socket.setTcpNoDelay(true);
+      socket.getOutputStream().write(head(request.head(), body).getBytes(ISO_8859_1));
+      socket.getOutputStream().write(body);
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    } catch (SocketException _) {
+      // The store may close a connection with a malformed head before it has read the rest.
+      return "";
+    } catch (IOException failed) {
+      throw new UncheckedIOException(request.text(), failed);
+    }
+  }
+
+  private static String head(List<String> lines, byte[] body) {
+    var requestLine = lines.getFirst().split(" ", 2);
+    var service = "s3";
+    boolean isSigned = true;
+    var given = Headers.builder().add("host", "127.0.0.1").add("content-md5", md5(body));
+    for (var line : lines.subList(1, lines.size())) {
+      var field = line.split(": ?", 2);
+      switch (field[0]) {
+        case "service" -> service = field[1];
+        case "authorization" -> isSigned = false;
+        default -> given.add(field[0], new String(field[1].getBytes(UTF_8), ISO_8859_1).strip());
+      }
+    }
+    var headers = given.build();
+    var target = Target.parse(requestLine[1]);
+    var query = target.flatMap(parsed -> QueryParameters.parse(parsed.query(), 1000));
+    if (isSigned && query.isPresent()) {
+      var hash = headers.first("x-amz-content-sha256").orElse(Sha256.hex(body));
+      headers =
+          new Signer(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, "us-east-1", service)
+              .sign(requestLine[0], target.get().path(), query.get(), headers, hash, Instant.now())
+              .headers();
+    }
+    var head = new StringBuilder(lines.getFirst() + " HTTP/1.1\r\n");
+    for (int i = 0; i < headers.count(); i++) {
+      head.append(headers.name(i)).append(": ").append(headers.value(i)).append("\r\n");
+    }
+    return head + "content-length: " + body.length + "\r\nconnection: close\r\n\r\n";
+  }
+
+  private static String md5(byte[] body) {
+    try {
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(body));
+    } catch (NoSuchAlgorithmException missing) {
+      throw new IllegalStateException("every Java has MD5", missing);
+    }
+  }
+
+  @Override
+  public void close() {
+    root.detachAppender(appender);
+    store.close();
+    webhook.stop(0);
+  }
+}
