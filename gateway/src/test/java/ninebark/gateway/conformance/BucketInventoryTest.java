@@ -2,7 +2,7 @@ package ninebark.gateway.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import blue.strategic.parquet.HydratorSupplier;
+import blue.strategic.parquet.Hydrator;
 import blue.strategic.parquet.ParquetReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -136,7 +136,7 @@ class BucketInventoryTest {
                 + " optional int64 last_modified_date (TIMESTAMP(MILLIS,true));"
                 + " optional binary e_tag (STRING); optional binary encryption_status (STRING); }");
     var file = Files.write(folder.resolve("list.parquet"), parquet).toFile();
-    try (var rows = ParquetReader.streamContent(file, HydratorSupplier.constantly(new Rows()))) {
+    try (var rows = ParquetReader.streamContent(file, new Rows())) {
       assertThat(rows)
           .satisfiesExactly(
               row -> assertThat(row).containsEntry("key", "a \"b\"").containsEntry("size", 5L),
@@ -178,15 +178,15 @@ class BucketInventoryTest {
 
   /** Reads rows as maps. */
   private static final class Rows
-      implements blue.strategic.parquet.Hydrator<Map<String, Object>, Map<String, Object>> {
+      implements Hydrator<Map<String, Object>, Map<String, Object>, String[]> {
     @Override
     public Map<String, Object> start() {
       return new TreeMap<>();
     }
 
     @Override
-    public Map<String, Object> add(Map<String, Object> row, String name, Object value) {
-      row.put(name, value);
+    public Map<String, Object> add(Map<String, Object> row, String[] path, Object value) {
+      row.put(path[0], value);
       return row;
     }
 
