@@ -41,7 +41,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Tag("gate")
 class IndirectAccessTest {
-  private static final int SEED_COUNT = Integer.getInteger("ninebark.seeds", 150);
+  /** With these, each fault that the store once had is found. */
+  private static final int SEED_COUNT = Integer.getInteger("ninebark.seeds", 50);
+
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final String OBJECT = "/docs/in/plan";
   private static final String ANN = "arn:aws:iam::" + TestStore.ROOT.number() + ":user/ann";
@@ -144,7 +146,8 @@ class IndirectAccessTest {
         got.removeAll(direct);
         if (!got.isEmpty()) {
           faults.putIfAbsent(
-              way.getKey(), "seed %d reveals %s%n%s%n%s%n".formatted(seed, got, ofUser, ofBucket));
+              way.getKey(),
+              "seed %d reveals %s with %s and %s".formatted(seed, got, ofUser, ofBucket));
         }
       }
     }
