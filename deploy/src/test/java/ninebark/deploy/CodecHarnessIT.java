@@ -107,6 +107,19 @@ class CodecHarnessIT {
   }
 
   @Test
+  void the_optional_functions_of_a_library_are_measured_in_several_forks() throws Exception {
+    require("gcc");
+    shell("gcc -shared -fPIC -o libxor.so deploy/src/test/resources/coders/xor.c");
+    assertThat(
+            shell(
+                "./ninebark bench codec --library libxor.so --coder none --scheme rs:3,1 --forks 2"
+                    + " --operation verify,update"
+                    + BRIEFLY))
+        .containsPattern("RS\\(3,1\\) +xor( +[\\d.]+ +\\S+%){2}")
+        .contains("over the means of the forks");
+  }
+
+  @Test
   void the_go_example_is_measured_with_all_operations_hot_and_cold() throws Exception {
     require("go");
     var csv = example("--external", "--cache hot,cold");

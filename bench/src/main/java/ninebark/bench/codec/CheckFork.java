@@ -60,7 +60,7 @@ final class CheckFork {
       // On a thread: a program that a coder started may keep the pipe open after the fork's end.
       var reader = Thread.ofPlatform().daemon().start(() -> read(process, watchdog, result));
       process.waitFor();
-      reader.join(Duration.ofSeconds(2));
+      reader.join(Duration.ofSeconds(10));
       var words = result.get().split(" ", 2);
       return switch (words[0]) {
         case "correct" -> correct(words[1].split(" ", -1));

@@ -3,6 +3,7 @@ package ninebark.bench.codec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Follows the steps of a fork, kills it if one takes too long, and explains its failure.
@@ -14,6 +15,10 @@ final class Watchdog implements AutoCloseable {
   private static final int MAX_LINES = 20;
   private static final int QUOTED_LINES = 3;
   private static final int MAX_LINE_CHARS = 200;
+
+  /** Empty lines, and warnings of the JVM that do not explain a failure. */
+  private static final Pattern NOISE =
+      Pattern.compile("[#\\s]*|.*(incubator|stack guard|execstack).*");
 
   private final Duration timeout;
   private final Thread thread;
@@ -56,8 +61,7 @@ final class Watchdog implements AutoCloseable {
   }
 
   synchronized void printed(String line) {
-    // The JVM prints its warning about the Vector API at each start.
-    if (lines.size() < MAX_LINES && !line.contains("incubator") && !line.matches("[#\\s]*")) {
+    if (lines.size() < MAX_LINES && !NOISE.matcher(line).matches()) {
       lines.add(line.substring(0, Math.min(line.length(), MAX_LINE_CHARS)).strip());
     }
   }

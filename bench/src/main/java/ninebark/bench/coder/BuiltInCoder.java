@@ -32,7 +32,8 @@ public enum BuiltInCoder {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "found '%s', expected one of %s".formatted(label, Arrays.toString(values()))));
+                    "coder: found '%s', expected one of %s"
+                        .formatted(label, Arrays.toString(values()))));
   }
 
   public String description() {

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
     footer = {
       "",
       "Exit codes: 0 compared, 1 worse (only with --fail-if-worse), 2 wrong usage,",
-      "3 unreadable file."
+      "3 unreadable file, or nothing to compare."
     })
 public final class BenchCompare implements Callable<Integer> {
   private static final int WORSE = 1;
@@ -65,7 +65,7 @@ public final class BenchCompare implements Callable<Integer> {
   }
 
   /** Prints the comparison, and returns true if the second result is worse. */
-  private static boolean compare(CodecReport before, CodecReport after) {
+  private static boolean compare(CodecReport before, CodecReport after) throws IOException {
     warn(before.machine(), after.machine(), before.parameters(), after.parameters());
     var comparison = CodecComparison.of(before, after);
     System.out.print(comparison.text());

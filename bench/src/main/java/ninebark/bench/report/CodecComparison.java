@@ -1,5 +1,6 @@
 package ninebark.bench.report;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -14,7 +15,7 @@ import ninebark.bench.report.CodecReport.Status;
  * @param isWorse true if a coder became slower, or fails only in the second run
  */
 record CodecComparison(String text, boolean isWorse) {
-  static CodecComparison of(CodecReport before, CodecReport after) {
+  static CodecComparison of(CodecReport before, CodecReport after) throws IOException {
     var lines = new ArrayList<List<String>>();
     lines.add(List.of("scheme", "coder", "operation", "setting", "A GB/s", "B GB/s", "change", ""));
     var notes = new StringBuilder();
@@ -48,6 +49,9 @@ record CodecComparison(String text, boolean isWorse) {
           }
         }
       }
+    }
+    if (lines.size() == 1 && !isWorse) {
+      throw new IOException("found no result in both runs, expected the same coders and options");
     }
     if (unmatched > 0) {
       notes.append("results in only one of the runs: ").append(unmatched).append('\n');

@@ -21,12 +21,21 @@ public final class CodecPage {
   private static final double USUAL_SHARD_BYTES = 1 << 16;
 
   private final CodecReport report;
+
+  /** The coders that have a line in the plots. */
   private final List<String> coders;
+
   private final StringBuilder page = new StringBuilder();
 
   private CodecPage(CodecReport report) {
     this.report = report;
-    this.coders = List.copyOf(report.coders().keySet());
+    this.coders =
+        report.coders().keySet().stream()
+            .filter(
+                name ->
+                    report.rows().stream()
+                        .anyMatch(it -> it.coder().equals(name) && !it.speeds().isEmpty()))
+            .toList();
   }
 
   public static String html(CodecReport report) throws IOException {
@@ -172,19 +181,16 @@ public final class CodecPage {
       return;
     }
     add("<h2>Speed by shard size</h2>\n<p class=\"legend\">");
-    for (var coder : coders) {
-      if (report.rows().stream()
-          .anyMatch(it -> it.coder().equals(coder) && !it.speeds().isEmpty())) {
-        page.append(SpeedPlot.key(coders.indexOf(coder), coder));
-      }
-    }
+    coders.forEach(coder -> page.append(SpeedPlot.key(coders.indexOf(coder), coder)));
     page.append(SpeedPlot.key(SpeedPlot.REFERENCE, "memory copy")).append("</p>\n");
     var groups =
         report.settings().stream()
             .map(it -> new Setting(it.operation(), 0, it.cache(), it.threads()))
             .distinct()
             .toList();
+    add("<div class=\"groups\" style=\"--plots:%d\">", report.schemes().size());
     groups.forEach(this::plots);
+    add("</div>");
   }
 
   /** Draws a plot per scheme, with the same axes, for all sizes of one setting. */
@@ -203,7 +209,7 @@ public final class CodecPage {
     report.rows().forEach(row -> all.addAll(speeds(row, settings)));
     var plot = new SpeedPlot(all);
     add(
-        "<h3>%s <small>%s: %s</small></h3>\n<div class=\"plots\">",
+        "<section><h3>%s <small>%s: %s</small></h3>\n<div class=\"plots\">",
         group.operation(), group.conditions(), report.operations().get(group.operation()));
     for (var scheme : report.schemes()) {
       var lines = new ArrayList<>(List.of(copy));
@@ -215,7 +221,7 @@ public final class CodecPage {
         page.append(plot.svg(scheme.name(), lines));
       }
     }
-    add("</div>");
+    add("</div></section>");
   }
 
   private static List<Speed> speeds(Row row, List<Setting> settings) {

@@ -102,7 +102,11 @@ public record Report(
   static <T> T read(Path file, Class<T> type) throws IOException {
     var text = Files.readString(file);
     try {
-      return mapper().readValue(text, type);
+      var report = mapper().readValue(text, type);
+      if (report == null) {
+        throw new IOException(file + " is not a benchmark report");
+      }
+      return report;
     } catch (JacksonException notJson) {
       throw new IOException(file + " is not a benchmark report: " + notJson.getOriginalMessage());
     }

@@ -1,6 +1,7 @@
 package ninebark.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import java.io.IOException;
@@ -53,13 +54,19 @@ class CodecReportTest {
   }
 
   @Test
-  void only_a_loss_beyond_the_intervals_or_a_new_failure_is_worse() {
+  void only_a_loss_beyond_the_intervals_or_a_new_failure_is_worse() throws IOException {
     assertThat(CodecComparison.of(around(10), around(9.8)).isWorse()).isFalse();
     assertThat(CodecComparison.of(around(10), around(12)).text()).contains("+20.0 %  faster");
     assertThat(CodecComparison.of(around(10), around(12)).isWorse()).isFalse();
     assertThat(CodecComparison.of(around(10), around(9)).text()).contains("-10.0 %  SLOWER");
     assertThat(CodecComparison.of(around(10), around(9)).isWorse()).isTrue();
     assertThat(CodecComparison.of(around(10), failed()).isWorse()).isTrue();
+  }
+
+  @Test
+  void runs_without_a_common_result_are_not_compared() {
+    assertThatThrownBy(() -> CodecComparison.of(failed(), around(10)))
+        .hasMessageContaining("no result in both runs");
   }
 
   @Test
