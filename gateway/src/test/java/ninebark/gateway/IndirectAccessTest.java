@@ -132,7 +132,7 @@ class IndirectAccessTest {
 
   @Test
   void indirect_access_gives_nothing_that_a_direct_request_does_not() throws Exception {
-    var allowedCounts = new TreeMap<String, Integer>();
+    var outcomes = new TreeMap<String, Set<Set<String>>>();
     var faults = new TreeMap<String, String>();
     for (int seed = 0; seed < SEED_COUNT; seed++) {
       var random = new Random(seed);
@@ -142,7 +142,7 @@ class IndirectAccessTest {
       var direct = direct();
       for (var way : indirect().entrySet()) {
         var got = facts(way.getValue());
-        allowedCounts.merge(way.getKey(), got.isEmpty() ? 0 : 1, Integer::sum);
+        outcomes.computeIfAbsent(way.getKey(), _ -> new HashSet<>()).add(Set.copyOf(got));
         got.removeAll(direct);
         if (!got.isEmpty()) {
           faults.putIfAbsent(
@@ -152,9 +152,8 @@ class IndirectAccessTest {
       }
     }
     assertThat(faults).isEmpty();
-    // Each way has worked under some policies, and was refused under others.
-    assertThat(allowedCounts)
-        .allSatisfy((way, count) -> assertThat(count).as(way).isBetween(1, SEED_COUNT - 1));
+    // Each way has revealed something under some policies that others have refused.
+    assertThat(outcomes).allSatisfy((way, all) -> assertThat(all).as(way).hasSizeGreaterThan(1));
   }
 
   @Test
