@@ -63,13 +63,6 @@
     </dependency>
     <dependency>
       <groupId>ninebark</groupId>
-      <artifactId>ninebark-erasure</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>ninebark</groupId>
       <artifactId>ninebark-metadata</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

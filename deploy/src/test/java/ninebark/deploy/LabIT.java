@@ -120,8 +120,10 @@ class LabIT {
           .contains("work on no other");
     }
     Files.writeString(store().resolve("LAB"), marker);
+    assertThat(run(store(), "stop-az 1 2 3")).startsWith("0 ");
     assertThat(lab("stop")).startsWith("0 ");
     assertThat(run(store(), "read")).startsWith("1 ").contains("the store is stopped");
+    assertThat(run(store(), "start")).as("brings the AZs back").startsWith("0 ").contains("5 of 8");
 
     assertThat(
             Pattern.compile("ninebark lab (.*)")

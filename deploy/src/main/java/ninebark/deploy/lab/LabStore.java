@@ -70,7 +70,9 @@ final class LabStore {
     admin = new AdminClient(server.admin(), Optional.empty(), server::key);
   }
 
-  /** Creates the store in a new or empty folder, or starts the one that is there. */
+  /**
+   * Creates the store in a new or empty folder, or starts the one that is there with all its AZs.
+   */
   static LabStore start(Path folder) throws IOException, InterruptedException {
     var marker = folder.resolve(MARKER);
     if (!Files.exists(marker)) {
@@ -78,7 +80,15 @@ final class LabStore {
       Files.createDirectories(folder);
       Files.createFile(marker);
     }
-    LocalCluster.openOrCreateServer(folder, SETTINGS).startAll();
+    var processes = LocalCluster.openOrCreateServer(folder, SETTINGS);
+    if (!processes.isRunning()) {
+      // A server without half of its drives would not become ready.
+      var real = folder.toRealPath();
+      for (int az = 1; az <= AZS; az++) {
+        moveAz(real, "az-" + az, stopped(real), drives(real));
+      }
+    }
+    processes.startAll();
     // The marker is empty until a first start is complete.
     if (Files.size(marker) == 0) {
       var store = new LabStore(folder, serverIn(folder));
@@ -225,8 +235,8 @@ final class LabStore {
   }
 
   private Observation.State state(Stripe stripe, Place place, String drive) throws IOException {
-    if (!Files.exists(drives().resolve(drive))) {
-      return Files.exists(stopped().resolve(drive))
+    if (!Files.exists(drives(folder).resolve(drive))) {
+      return Files.exists(stopped(folder).resolve(drive))
           ? Observation.State.STOPPED
           : Observation.State.DESTROYED;
     }
@@ -246,24 +256,24 @@ final class LabStore {
   private Optional<ShardInFile> find(Stripe stripe, int shard, String drive) throws IOException {
     try {
       return ShardInFile.find(
-          drives().resolve(drive),
+          drives(folder).resolve(drive),
           key -> key.shard() == shard && key.stripe().toString().equals(stripe.stripe));
     } catch (NoSuchFileException compactedMeanwhile) {
       return Optional.empty();
     }
   }
 
-  private Path drives() {
+  private static Path drives(Path folder) {
     return data(folder).resolve("disks");
   }
 
   /** Returns the folder that holds the drives of stopped AZs. */
-  private Path stopped() {
+  private static Path stopped(Path folder) {
     return folder.resolve("stopped");
   }
 
   /** Returns a path that may be changed. A link must not lead out of the lab. */
-  private Path inside(Path path) throws IOException {
+  private static Path inside(Path folder, Path path) throws IOException {
     var real = path.toRealPath();
     if (!real.startsWith(folder)) {
       throw new IOException(path + ": found a link to " + real + ", expected a file of the lab");
@@ -277,7 +287,7 @@ final class LabStore {
         find(stripe(), shard.index(), shard.drive())
             .orElseThrow(
                 () -> new IOException("shard " + shard.index() + " has just moved; try again"));
-    var path = inside(found.file());
+    var path = inside(folder, found.file());
     long at = found.offset() + found.bytes() / 2;
     try (var file = new RandomAccessFile(path.toFile(), "rw")) {
       file.seek(at);
@@ -285,7 +295,8 @@ final class LabStore {
       file.seek(at);
       file.write(before ^ 1);
       return "Shard %d: byte %d of %s was %s and is now %s.%n"
-          .formatted(shard.index(), at, drives().relativize(path), bits(before), bits(before ^ 1));
+          .formatted(
+              shard.index(), at, drives(folder).relativize(path), bits(before), bits(before ^ 1));
     }
   }
 
@@ -297,28 +308,29 @@ final class LabStore {
   void destroy(List<String> names) throws IOException {
     var scrap = Files.createTempDirectory(folder, "destroyed");
     for (var name : names) {
-      Files.move(inside(drives().resolve(name)), scrap.resolve(name.replace('/', '-')));
+      Files.move(
+          inside(folder, drives(folder).resolve(name)), scrap.resolve(name.replace('/', '-')));
     }
     Folders.delete(scrap);
   }
 
   /** Takes the drives of an AZ away from the server. Idempotent. */
   void stopAz(String az) throws IOException {
-    Files.createDirectories(stopped());
-    moveAz(az, drives(), stopped());
+    Files.createDirectories(stopped(folder));
+    moveAz(folder, az, drives(folder), stopped(folder));
   }
 
   void startAz(String az) throws IOException {
-    moveAz(az, stopped(), drives());
+    moveAz(folder, az, stopped(folder), drives(folder));
   }
 
-  private void moveAz(String az, Path from, Path to) throws IOException {
+  private static void moveAz(Path folder, String az, Path from, Path to) throws IOException {
     if (Files.exists(from.resolve(az)) && !Files.exists(to.resolve(az))) {
-      Files.move(inside(from.resolve(az)), inside(to).resolve(az));
+      Files.move(inside(folder, from.resolve(az)), inside(folder, to).resolve(az));
     }
   }
 
   boolean exists(String drive) {
-    return Files.exists(drives().resolve(drive));
+    return Files.exists(drives(folder).resolve(drive));
   }
 }
