@@ -96,26 +96,37 @@ class HostileCopiesTest {
     awaitCopies("later");
   }
 
+  @Test
+  void metadata_that_the_second_site_can_never_take_is_not_sent_again() throws Exception {
+    // In a response, and so in the copy, its encoding is a third longer.
+    postForm("wide", "x-amz-meta-a", "ü".repeat(1000), "x".repeat(100_000));
+    here.putObject(r -> r.bucket(BUCKET).key("next"), RequestBody.fromString("x"));
+
+    Await.await(TIMEOUT, () -> status("next") == ReplicationStatus.COMPLETED);
+    assertThat(status("wide")).isEqualTo(ReplicationStatus.FAILED);
+  }
+
   private static ReplicationStatus status(String key) {
     return here.headObject(r -> r.bucket(BUCKET).key(key)).replicationStatus();
   }
 
-  @Test
-  void a_redirect_with_other_characters_than_ascii_is_copied() throws Exception {
+  /** Uploads an object by a form, whose fields can have any character. */
+  private static void postForm(String key, String field, String value, String content)
+      throws Exception {
     var form =
         """
         --b\r
         Content-Disposition: form-data; name="key"\r
         \r
-        moved\r
+        %s\r
         --b\r
-        Content-Disposition: form-data; name="x-amz-website-redirect-location"\r
+        Content-Disposition: form-data; name="%s"\r
         \r
-        /ü\r
+        %s\r
         --b\r
         Content-Disposition: form-data; name="file"\r
         \r
-        x\r
+        %s\r
         --b--\r
         """;
     here.deletePublicAccessBlock(r -> r.bucket(BUCKET));
@@ -124,16 +135,22 @@ class HostileCopiesTest {
             r.bucket(BUCKET)
                 .policy(
                     """
-        {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::shared/moved"}}
+        {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::shared/*"}}
         """));
     try (var browser = HttpClient.newHttpClient()) {
       var request =
           HttpRequest.newBuilder(first.endpoint().resolve("/" + BUCKET))
               .header("content-type", "multipart/form-data; boundary=b")
-              .POST(HttpRequest.BodyPublishers.ofString(form));
+              .POST(
+                  HttpRequest.BodyPublishers.ofString(form.formatted(key, field, value, content)));
       assertThat(browser.send(request.build(), BodyHandlers.ofString()).statusCode())
           .isEqualTo(204);
     }
+  }
+
+  @Test
+  void a_redirect_with_other_characters_than_ascii_is_copied() throws Exception {
+    postForm("moved", "x-amz-website-redirect-location", "/ü", "x");
 
     awaitCopies("moved");
     assertThat(

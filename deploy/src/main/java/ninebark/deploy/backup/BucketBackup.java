@@ -9,7 +9,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -55,18 +54,6 @@ public final class BucketBackup implements Consumer {
   private static final int BAD_REQUEST = 400;
   private static final int NOT_FOUND = 404;
   private static final int PRECONDITION_FAILED = 412;
-
-  /** Errors for objects that the other store can never take. */
-  private static final Set<String> IMPOSSIBLE =
-      Set.of(
-          "InvalidRedirectLocation",
-          "InvalidTag",
-          "KeyTooLongError",
-          "MetadataTooLarge",
-          "RequestHeaderSectionTooLarge",
-          "XMinioInvalidObjectName",
-          "XMinioObjectExistsAsDirectory",
-          "XMinioParentIsObject");
 
   private final Index index;
   private final Bucket bucket;
@@ -383,7 +370,7 @@ public final class BucketBackup implements Consumer {
       var _ = folder.store().send("GET", path(key), firstByte, BodyHandlers.discarding());
       return false;
     } catch (S3Client.RefusedException refused) {
-      return IMPOSSIBLE.contains(refused.code());
+      return refused.isImpossibleObject();
     }
   }
 
@@ -420,7 +407,7 @@ public final class BucketBackup implements Consumer {
       return true;
     } catch (S3Client.RefusedException refused) {
       boolean isOther = refused.isOf(folder.store());
-      if (isOther && !IMPOSSIBLE.contains(refused.code())) {
+      if (isOther && !refused.isImpossibleObject()) {
         throw refused;
       }
       if (isOther || (refused.status() != NOT_FOUND && refused.status() != PRECONDITION_FAILED)) {

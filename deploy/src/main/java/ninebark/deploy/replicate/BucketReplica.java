@@ -205,6 +205,9 @@ final class BucketReplica implements Consumer {
       // Removals have no status, so each attempt would count them again.
       if (changes.size() == 1 && first.etag().isPresent()) {
         refusals.add(new VersionName(first.key(), first.version()), refused.reason());
+        if (refused.isImpossibleObject()) {
+          return 0;
+        }
       }
       // It is sent again, but other keys do not wait for it.
       throw new RefusedException(refused.getMessage());

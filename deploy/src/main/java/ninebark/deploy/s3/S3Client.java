@@ -100,6 +100,18 @@ public final class S3Client implements AutoCloseable {
   public static final class RefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
+    /** Errors for objects that the other store can never take. */
+    private static final Set<String> IMPOSSIBLE =
+        Set.of(
+            "InvalidRedirectLocation",
+            "InvalidTag",
+            "KeyTooLongError",
+            "MetadataTooLarge",
+            "RequestHeaderSectionTooLarge",
+            "XMinioInvalidObjectName",
+            "XMinioObjectExistsAsDirectory",
+            "XMinioParentIsObject");
+
     private final transient S3Client client;
     private final int status;
     private final String code;
@@ -117,6 +129,11 @@ public final class S3Client implements AutoCloseable {
     /** Returns true if this client sent the request. */
     public boolean isOf(S3Client other) {
       return client == other;
+    }
+
+    /** Returns true if no retry can succeed, because of the object's name or metadata. */
+    public boolean isImpossibleObject() {
+      return IMPOSSIBLE.contains(code);
     }
 
     public int status() {
