@@ -85,8 +85,10 @@ public final class HttpDates {
         .toString();
   }
 
+  /** Returns at most the end of the year 9999, which the days of a lifecycle rule can exceed. */
   private static LocalDateTime utc(Instant instant) {
-    return LocalDateTime.ofEpochSecond(instant.getEpochSecond(), instant.getNano(), ZoneOffset.UTC);
+    long second = Math.min(instant.getEpochSecond(), END.getEpochSecond() - 1);
+    return LocalDateTime.ofEpochSecond(second, instant.getNano(), ZoneOffset.UTC);
   }
 
   /** ASCII text of a known length. */

@@ -25,6 +25,13 @@ class HttpDatesTest {
           .withZone(ZoneOffset.UTC);
 
   @Test
+  void a_date_after_the_year_9999_is_not_shown_as_an_earlier_one() {
+    var expiration = Instant.EPOCH.plus(Integer.MAX_VALUE, ChronoUnit.DAYS);
+    assertThat(HttpDates.http(expiration)).isEqualTo("Fri, 31 Dec 9999 23:59:59 GMT");
+    assertThat(HttpDates.xml(expiration)).isEqualTo("9999-12-31T23:59:59.000Z");
+  }
+
+  @Test
   void dates_are_formatted_like_the_jdk_does() {
     var edges =
         Stream.of(
