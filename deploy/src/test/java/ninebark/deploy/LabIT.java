@@ -149,4 +149,11 @@ class LabIT {
       }
     }
   }
+
+  @Test
+  void a_folder_with_the_name_of_the_marker_is_no_marker() throws Exception {
+    Files.createDirectories(folder.resolve("LAB"));
+    assertThat(run(folder, "start")).startsWith("1 ").contains("expected a new or empty folder");
+    assertThat(folder.resolve("server")).doesNotExist();
+  }
 }

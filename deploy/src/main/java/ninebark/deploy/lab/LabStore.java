@@ -75,7 +75,7 @@ final class LabStore {
    */
   static LabStore start(Path folder) throws IOException, InterruptedException {
     var marker = folder.resolve(MARKER);
-    if (!Files.exists(marker)) {
+    if (!Files.isRegularFile(marker)) {
       requireEmpty(folder);
       Files.createDirectories(folder);
       Files.createFile(marker);
