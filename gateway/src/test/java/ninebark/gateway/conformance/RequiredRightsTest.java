@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import ninebark.gateway.TestStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -64,6 +65,75 @@ class RequiredRightsTest {
     deny(denied, resource, "");
     var source = "x-amz-rename-source: /rights/secret/a";
     assertThat(user.put("/rights/mine/a?renameObject", "", source).status()).isEqualTo(status);
+  }
+
+  @Test
+  void only_a_condition_on_the_source_makes_the_deletion_of_a_rename_conditional() {
+    var sourceEtag = root.put("/rights/from", "source").header("etag");
+    var targetEtag = root.put("/rights/to", "target").header("etag");
+    deny("s3:DeleteObject", "rights/*", "\"Null\": {\"s3:if-match\": \"true\"}");
+    assertThat(rename("from", "to", "if-match: " + targetEtag)).isEqualTo(403);
+    assertThat(rename("from", "to", "x-amz-rename-source-if-match: " + sourceEtag)).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3:RequestObjectTag/class, secret, x-amz-tagging: class=secret",
+    "s3:x-amz-storage-class, STANDARD_IA, x-amz-storage-class: STANDARD_IA",
+    "s3:x-amz-website-redirect-location, /other, x-amz-website-redirect-location: /other",
+  })
+  void a_rename_is_decided_with_the_attributes_that_it_moves(
+      String key, String value, String header) {
+    assertThat(root.put("/rights/with", "x", header).status()).isEqualTo(200);
+    assertThat(root.put("/rights/without", "x").status()).isEqualTo(200);
+    var test = ": {\"%s\": \"%s\"}".formatted(key, value);
+    deny("s3:PutObject", "rights/to/*", "\"StringEquals\"" + test);
+    assertThat(rename("with", "to/a")).isEqualTo(403);
+    deny("s3:PutObject", "rights/to/*", "\"StringNotEquals\"" + test);
+    assertThat(rename("without", "to/a", header)).isIn(403, 501);
+    assertThat(rename("with", "to/a")).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"s3:GetObjectTagging, rights/tagged", "s3:PutObjectTagging, rights/to/*"})
+  void a_rename_needs_the_rights_for_the_tags_that_it_moves(String denied, String resource) {
+    assertThat(root.put("/rights/tagged", "x", "x-amz-tagging: a=1").status()).isEqualTo(200);
+    deny(denied, resource, "");
+    assertThat(rename("tagged", "to/b")).isEqualTo(403);
+    assertThat(root.put("/rights/tagged", "x").status()).isEqualTo(200);
+    assertThat(rename("tagged", "to/b")).isEqualTo(200);
+  }
+
+  @Test
+  void a_rename_can_satisfy_a_policy_that_forbids_overwriting() {
+    assertThat(root.put("/rights/once", "x").status()).isEqualTo(200);
+    deny("s3:PutObject", "rights/*", "\"Null\": {\"s3:if-none-match\": \"true\"}");
+    assertThat(rename("once", "to/once")).isEqualTo(403);
+    assertThat(rename("once", "to/once", "if-none-match: *")).isEqualTo(200);
+  }
+
+  private static int rename(String source, String target, String... headers) {
+    var all =
+        Stream.concat(Stream.of("x-amz-rename-source: /rights/" + source), Stream.of(headers));
+    return user.put("/rights/" + target + "?renameObject", "", all.toArray(String[]::new)).status();
+  }
+
+  @Test
+  void a_copy_is_decided_with_the_tags_that_it_gets() {
+    var tag = "x-amz-tagging: class=secret";
+    assertThat(root.put("/rights/secret", "x", tag).status()).isEqualTo(200);
+    assertThat(root.put("/rights/plain", "x").status()).isEqualTo(200);
+    var source = "x-amz-copy-source: /rights/";
+    var test = ": {\"s3:RequestObjectTag/class\": \"secret\"}";
+    deny("s3:PutObject", "rights/to/*", "\"StringEquals\"" + test);
+    assertThat(user.put("/rights/to/c", "", source + "secret").status()).isEqualTo(403);
+    assertThat(user.put("/rights/to/c", "", source + "plain").status()).isEqualTo(200);
+    deny("s3:PutObject", "rights/to/*", "\"StringNotEquals\"" + test);
+    // Without the directive, the header has no effect.
+    assertThat(user.put("/rights/to/c", "", source + "plain", tag).status()).isEqualTo(403);
+    var directive = "x-amz-tagging-directive: REPLACE";
+    assertThat(user.put("/rights/to/c", "", source + "plain", tag, directive).status())
+        .isEqualTo(200);
   }
 
   @ParameterizedTest

@@ -16,6 +16,7 @@ import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
+import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.BodyWriter;
 import ninebark.gateway.s3.backend.ContentReader;
@@ -199,6 +200,17 @@ record CopyObject(Backend backend) implements Operation {
       copy.source().authorize(request, backend, S3Operation.GET_OBJECT_TAGGING, source);
     }
     var tags = tags(copy, info);
+    if (!copy.replacesTags() && (!tags.isEmpty() || request.headers().has(ObjectTags.HEADER))) {
+      // The first decision saw the tags in the request, but the copy gets those of its source.
+      var tagged = ObjectTags.withTags(request, tags);
+      var access =
+          Access.as(
+              S3Operation.COPY_OBJECT,
+              Optional.empty(),
+              request.bucket().name().value(),
+              request.key());
+      var _ = backend.authorizer().authorize(tagged, access);
+    }
     if (!tags.isEmpty()) {
       authorizeTarget(ObjectTags.withTags(request, tags), S3Operation.PUT_OBJECT_TAGGING);
     }

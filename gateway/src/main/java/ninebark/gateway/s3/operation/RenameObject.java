@@ -9,18 +9,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.function.Predicate;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
+import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
+import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.QuotaCheck;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.gateway.s3.condition.ConditionKey;
 import ninebark.gateway.s3.parameter.CopySource;
 import ninebark.gateway.s3.parameter.LockHeaders;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
+import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Command;
+import ninebark.metadata.Header;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.FairShares;
@@ -64,12 +74,12 @@ final class RenameObject implements Operation {
     var _ = source.authorized(request, backend, S3Operation.RENAME_OBJECT);
     // A rename must not avoid what policies say about reading, deleting and writing objects.
     var _ = source.authorized(request, backend, S3Operation.GET_OBJECT);
-    var _ = source.authorized(request, backend, S3Operation.DELETE_OBJECT);
-    backend.authorizer().authorize(request, S3Operation.PUT_OBJECT.action());
+    var _ = source.authorized(asDeletion(request), backend, S3Operation.DELETE_OBJECT);
     var token = request.headers().first(TOKEN).map(text -> ClientTokens.token(request, text));
     if (token.isPresent() && tokens.isRepeat(token.get(), command)) {
       return S3Response.ok();
     }
+    authorizeWrite(request, source);
     return switch (backend.submit(command)) {
       case Reply.RenameObject.Renamed() -> {
         token.ifPresent(each -> tokens.remember(each, command));
@@ -84,6 +94,53 @@ final class RenameObject implements Operation {
       case Reply.RenameObject.NoSuchBucket() -> throw request.noSuchBucket();
       case Reply.QuotaExceeded(var excess) -> throw QuotaCheck.exceeded(excess);
     };
+  }
+
+  /** Returns the request as a deletion of the source, which the target's ETag does not guard. */
+  private static S3Request asDeletion(S3Request request) {
+    var headers = headersWithout(request, "if-match"::equals);
+    request.headers().first(SOURCE + "-if-match").ifPresent(etag -> headers.add("if-match", etag));
+    return request.withHeaders(headers.build());
+  }
+
+  /**
+   * Authorizes the target as an upload with the attributes of the source. Those in the request have
+   * no effect, so they must not satisfy a policy.
+   */
+  private void authorizeWrite(S3Request request, CopySource source) throws IOException {
+    var found = source.head(request, backend);
+    var info = found.info();
+    var attributes =
+        ConditionKey.attributesOfUpload(request.headers()).stream().map(Header::name).toList();
+    var headers = headersWithout(request, attributes::contains);
+    ObjectEncryption.addStoredTo(headers, info.headers());
+    if (!info.storageClass().equals(StorageClasses.STANDARD)) {
+      headers.add("x-amz-storage-class", info.storageClass());
+    }
+    info.headers().stream()
+        .filter(header -> header.name().equals(ObjectMetadata.REDIRECT))
+        .forEach(header -> headers.add(header.name(), header.value()));
+    var grants = new AccessControlList(info.owner(), info.grants()).headers();
+    var upload = ObjectTags.withTags(request.withHeaders(headers.build().and(grants)), info.tags());
+    var access =
+        Access.as(S3Operation.PUT_OBJECT, Optional.empty(), source.bucket(), request.key());
+    var _ = backend.authorizer().authorize(upload, access);
+    if (!info.tags().isEmpty()) {
+      source.authorize(request, backend, S3Operation.GET_OBJECT_TAGGING, found);
+      var tagging = access.withAction(S3Operation.PUT_OBJECT_TAGGING.action());
+      var _ = backend.authorizer().authorize(upload, tagging);
+    }
+  }
+
+  private static Headers.Builder headersWithout(S3Request request, Predicate<String> isLeftOut) {
+    var all = request.headers();
+    var kept = Headers.builder();
+    for (int i = 0; i < all.count(); i++) {
+      if (!isLeftOut.test(all.name(i))) {
+        kept.add(all.name(i), all.value(i));
+      }
+    }
+    return kept;
   }
 
   /**

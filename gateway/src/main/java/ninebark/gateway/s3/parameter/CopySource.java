@@ -154,6 +154,13 @@ public record CopySource(
     return new Opened(check(request, backend, from, object.info()), object.content());
   }
 
+  /** Looks up a source in the request's bucket. The caller has authorized reading it. */
+  public Found head(S3Request request, Backend backend) throws IOException {
+    var from = request.bucket();
+    return new Found(
+        from, found(backend.index().query(new Query.HeadObject(from.id(), key, version))));
+  }
+
   /** Does the same as {@link #open} with a source that was looked up already. */
   public Found check(S3Request request, Backend backend, ObjectInfo info) throws IOException {
     return check(request, backend, readable(request, backend), info);
