@@ -1,8 +1,15 @@
-# For GitLab: the same tests as on a developer's machine.
-test:
+# For GitLab: the same tests as on a developer's machine. A scheduled pipeline, each night, runs the long ones.
+default:
   image: ubuntu:24.04
-  timeout: 1 hour
   before_script:
     - apt-get update -qq && apt-get install -y -qq git python3-venv npm maven
+test:
+  timeout: 1 hour
+  rules: [{if: $CI_PIPELINE_SOURCE != "schedule"}]
   script:
     - .ci/run
+soak:
+  timeout: 6 hours
+  rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
+  script:
+    - .ci/run --soak

@@ -77,18 +77,25 @@
     <ninebark.checks>-Xplugin:ErrorProne -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/.*generated-.*</ninebark.checks>
     <!-- In tests it only looks for the mistakes that keep a check from failing. All its rules would take two minutes more. -->
     <ninebark.test.checks>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:ArrayEquals -Xep:CheckReturnValue -Xep:CollectionIncompatibleType -Xep:ComparisonOutOfRange -Xep:DeadException -Xep:DeadThread -Xep:EqualsIncompatibleType:ERROR -Xep:FormatString -Xep:IdentityBinaryExpression -Xep:LoopConditionChecker -Xep:ReturnValueIgnored -Xep:SelfAssignment -Xep:SelfEquals -Xep:TryFailThrowable</ninebark.test.checks>
+    <!-- Only JMH needs it, and it slows the compiler down. -->
+    <ninebark.annotation-processing>none</ninebark.annotation-processing>
     <!-- What every Ninebark JVM is started with; the launcher says the same. -->
     <ninebark.jvm>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</ninebark.jvm>
-    <!-- How many test classes of a module run side by side; many of them wait for elections and deadlines. -->
-    <ninebark.forks>3</ninebark.forks>
+    <!-- How many test classes of a module run side by side. -->
+    <ninebark.forks>2</ninebark.forks>
     <!-- Modules choose the order in which their longest tests do not begin last. -->
     <ninebark.test.order>filesystem</ninebark.test.order>
     <!-- Tests end before the JVM's second compiler pays; only what is about vectors needs it. -->
     <ninebark.test.compiler>-XX:TieredStopAtLevel=1</ninebark.test.compiler>
-    <!-- Tests that take minutes each; -Dninebark.left-out=none runs them too. -->
-    <ninebark.left-out>soak</ninebark.left-out>
+    <!-- Tags of the *Test and *IT classes that run. CONTRIBUTING.md explains them; the profiles below choose others. -->
+    <ninebark.units>!gate &amp; !soak</ninebark.units>
+    <ninebark.integration>quick</ninebark.integration>
+    <ninebark.integration.forks>2</ninebark.integration.forks>
+    <skipTests>false</skipTests>
+    <ninebark.skip-units>${skipTests}</ninebark.skip-units>
+    <ninebark.quiet>true</ninebark.quiet>
     <ninebark.test.heap>-Xms768m -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC</ninebark.test.heap>
-    <!-- Folder of each module for what the build makes; ./ninebark test builds twice at once. -->
+    <!-- Folder of each module for what the build makes; the gate builds twice at once. -->
     <ninebark.target>target</ninebark.target>
   </properties>
 
@@ -490,6 +497,7 @@
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             </compilerArgs>
+            <proc>${ninebark.annotation-processing}</proc>
             <compilerArgument>${ninebark.checks}</compilerArgument>
             <testCompilerArgument>${ninebark.test.checks}</testCompilerArgument>
             <annotationProcessorPaths>
@@ -528,7 +536,10 @@
           <configuration>
             <forkCount>${ninebark.forks}</forkCount>
             <runOrder>${ninebark.test.order}</runOrder>
-            <excludedGroups>${ninebark.left-out}</excludedGroups>
+            <groups>${ninebark.units}</groups>
+            <skipTests>${ninebark.skip-units}</skipTests>
+            <redirectTestOutputToFile>${ninebark.quiet}</redirectTestOutputToFile>
+            <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <systemPropertyVariables>
               <!-- What failed last time, of each fork for itself. -->
               <jqwik.database>${project.build.directory}/jqwik-${surefire.forkNumber}</jqwik.database>
@@ -543,6 +554,7 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${ninebark.jvm} ${ninebark.test.heap}</argLine>
+            <redirectTestOutputToFile>${ninebark.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -614,4 +626,42 @@
       </plugin>
     </plugins>
   </build>
+
+  <!-- The selections of ./ninebark test; see .ci/test. -->
+  <profiles>
+    <profile>
+      <id>gate</id>
+      <properties>
+        <!-- Many of these tests wait for elections and deadlines. -->
+        <ninebark.forks>3</ninebark.forks>
+        <ninebark.units>gate &amp; !soak</ninebark.units>
+        <ninebark.integration>!quick &amp; !alone &amp; !soak</ninebark.integration>
+      </properties>
+    </profile>
+    <profile>
+      <id>alone</id>
+      <properties>
+        <ninebark.skip-units>true</ninebark.skip-units>
+        <ninebark.integration>alone &amp; !soak</ninebark.integration>
+        <ninebark.integration.forks>1</ninebark.integration.forks>
+      </properties>
+    </profile>
+    <profile>
+      <id>soak</id>
+      <properties>
+        <ninebark.units>soak</ninebark.units>
+        <ninebark.integration>soak | alone</ninebark.integration>
+        <ninebark.forks>1</ninebark.forks>
+        <ninebark.integration.forks>1</ninebark.integration.forks>
+      </properties>
+    </profile>
+    <profile>
+      <id>named</id>
+      <properties>
+        <ninebark.units>any() | none()</ninebark.units>
+        <ninebark.integration>any() | none()</ninebark.integration>
+        <ninebark.quiet>false</ninebark.quiet>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -11,6 +11,7 @@
   <artifactId>ninebark-bench</artifactId>
 
   <properties>
+    <ninebark.annotation-processing>full</ninebark.annotation-processing>
     <ninebark.test.compiler>-XX:+TieredCompilation</ninebark.test.compiler>
   </properties>
 

@@ -140,6 +140,18 @@
                     <exclude>META-INF/*.DSA</exclude>
                     <exclude>META-INF/*.RSA</exclude>
                     <exclude>module-info.class</exclude>
+                    <!-- Native code for other systems than Linux and macOS on x86-64 and ARM64: half of the jar. -->
+                    <exclude>**/*.dll</exclude>
+                    <exclude>librocksdbjni-linux32*</exclude>
+                    <exclude>librocksdbjni-linux-ppc*</exclude>
+                    <exclude>librocksdbjni-linux-s390*</exclude>
+                    <exclude>librocksdbjni-linux-riscv*</exclude>
+                    <exclude>linux/x86_32/**</exclude>
+                    <exclude>linux/armv6/**</exclude>
+                    <exclude>linux/armv7/**</exclude>
+                    <exclude>android/**</exclude>
+                    <exclude>aix/**</exclude>
+                    <exclude>freebsd/**</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                   </excludes>
                 </filter>
@@ -194,8 +206,8 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <excludedGroups>${ninebark.left-out}</excludedGroups>
-              <forkCount>2</forkCount>
+              <groups>${ninebark.integration}</groups>
+              <forkCount>${ninebark.integration.forks}</forkCount>
               <!-- Begins with TerraformIT, which waits most of its time. -->
               <runOrder>reversealphabetical</runOrder>
               <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.compiler}</argLine>

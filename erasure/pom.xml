@@ -39,4 +39,14 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The gate has installed ISA-L by now, so the quick tests of the codecs run again, with it. -->
+      <id>gate</id>
+      <properties>
+        <ninebark.units>!soak</ninebark.units>
+      </properties>
+    </profile>
+  </profiles>
 </project>

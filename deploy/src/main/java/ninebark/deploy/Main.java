@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
       "",
       "In a source checkout, the launcher also has:",
       "  ./ninebark build     builds (other commands do so when needed)",
-      "  ./ninebark test      builds and runs all tests",
+      "  ./ninebark test      builds and runs the quick tests",
       "  ./ninebark package   makes packages for other machines, in target/"
     })
 public final class Main implements Runnable {

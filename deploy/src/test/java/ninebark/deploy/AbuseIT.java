@@ -30,21 +30,23 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /**
  * Serves ordinary clients during abuse: slow, huge and malformed requests and many connections. All
- * kinds run together for an hour or {@code -Dninebark.abuse.minutes}, then each kind alone with
- * many more connections.
+ * kinds run together, as a soak test for an hour or {@code -Dninebark.abuse.minutes}, then each
+ * kind alone with many more connections.
  *
  * <p>The store has the first processor for itself. The ordinary clients have the second, and the
  * abusive ones get what is left of it. So the clients' own work does not distort the measurements.
  */
-@Tag("soak")
+@Tag("alone")
 class AbuseIT {
   private static final Duration LENGTH =
-      Duration.ofMinutes(Integer.getInteger("ninebark.abuse.minutes", 60));
+      Soak.choose(
+          Duration.ofSeconds(15),
+          Duration.ofMinutes(Integer.getInteger("ninebark.abuse.minutes", 60)));
 
   /** Time of one measurement; it is repeated without and with abuse, and the median counts. */
-  private static final Duration PERIOD = Duration.ofSeconds(10);
+  private static final Duration PERIOD = Duration.ofSeconds(Soak.choose(2, 10));
 
-  private static final int REPETITIONS = 3;
+  private static final int REPETITIONS = Soak.choose(1, 3);
 
   /** Pause of an ordinary client between two requests; a long one leaves the machine to others. */
   private static final Duration PAUSE =

@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import ninebark.deploy.admin.LocalServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class AccountCommandTest {
   private static final Pattern KEY = Pattern.compile("access key +(\\S+)\\s+secret key +(\\S+)");
 

@@ -17,10 +17,12 @@ import ninebark.deploy.admin.AdminClient;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server with a certificate, whose admin listener serves HTTPS as well. */
+@Tag("gate")
 class AdminHttpsTest {
   private static final ClientKey ROOT =
       new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());

@@ -17,11 +17,13 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A storage node whose configuration lists the folders of its drives. */
-class ClusterNodeTest {
+@Tag("gate")
+class BackendProcessTest {
   @TempDir Path folder;
 
   @BeforeEach

@@ -2,6 +2,7 @@ package ninebark.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.replicate.ReplicateCommand;
 import ninebark.deploy.user.RestoreCommand;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,9 +40,13 @@ class BackupIT {
   private MinioServer minio;
   private TestStore first;
 
+  @BeforeAll
+  static void requireMinio() throws IOException {
+    ClientTools.require("minio", MinioServer.isInstalled("minio"));
+  }
+
   @BeforeEach
   void start() throws Exception {
-    ClientTools.require("minio", MinioServer.isInstalled("minio"));
     minio = MinioServer.start(folder.resolve("minio"));
     first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
   }

@@ -34,6 +34,7 @@ import tools.jackson.databind.JsonNode;
  * Damages files of a stopped store: each kind of file in each way. A table states the outcome of
  * each combination. No outcome ever includes wrong data for a reader.
  */
+@Tag("gate")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DamageMatrixTest {
   private static final int[] SIZES = {900, 12 << 10, 40 << 10, 5 << 20};

@@ -8,12 +8,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Looks for an uploaded text, and for the names of its objects, in all files of the disks. */
+@Tag("gate")
 class EncryptedDisksTest {
   private static final String BUCKET = "encrypted";
   private static final String TEXT = "The quick brown fox ";

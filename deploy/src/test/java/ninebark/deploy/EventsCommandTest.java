@@ -13,12 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.events.EventsCommand;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.Event;
 import software.amazon.awssdk.services.s3.model.QueueConfiguration;
 
+@Tag("gate")
 class EventsCommandTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String ARN = "arn:minio:sqs::thumbnails:webhook";

@@ -2,6 +2,7 @@ package ninebark.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Needs root, for networks and file systems. {@code -Dninebark.fault=NAME} runs one fault,
  * {@code -Dninebark.seed=N} repeats its random choices.
  */
-@Tag("soak")
+@Tag("alone")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FaultsIT {
   private static final Duration RESUMED = Duration.ofSeconds(10);
@@ -35,7 +36,10 @@ class FaultsIT {
   private static final List<String> SHAPE =
       List.of("--azs=4", "--nodes=8", "--replicas=3", "--gateways=2", "--networks");
 
-  private final long seed = Long.getLong("ninebark.seed", System.nanoTime());
+  /** A crash, a pause and a network partition. The soak test has all faults. */
+  private static final String IN_GATE = "kill-az-1|pause-leader|partition-leader";
+
+  private final long seed = Long.getLong("ninebark.seed", Soak.choose(1L, System.nanoTime()));
   private final SplittableRandom random = new SplittableRandom(seed);
   private final List<MixedLoad> loads = new ArrayList<>();
   private ClusterProcess cluster;
@@ -44,14 +48,26 @@ class FaultsIT {
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
+    ClientTools.require("networks", canMakeNetworks());
     System.out.println("replay with -Dninebark.seed=" + seed + " and -Dninebark.fault=NAME");
     cluster = new ClusterProcess(folder.resolve("cluster"), SHAPE);
     endpoints = cluster.startAll();
     faults = new Faults(cluster, new Random(seed)).all();
   }
 
+  private static boolean canMakeNetworks() throws InterruptedException {
+    try {
+      return new ProcessBuilder("unshare", "--net", "ip", "link", "set", "lo", "up")
+              .start()
+              .waitFor()
+          == 0;
+    } catch (IOException notLinux) {
+      return false;
+    }
+  }
+
   Stream<Faults.Fault> faults() {
-    var only = System.getProperty("ninebark.fault", "");
+    var only = System.getProperty("ninebark.fault", Soak.choose(IN_GATE, ""));
     var chosen = faults.stream().filter(fault -> fault.name().matches(only)).toList();
     return (chosen.isEmpty() ? faults : chosen).stream();
   }

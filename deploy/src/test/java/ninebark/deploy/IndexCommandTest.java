@@ -33,10 +33,12 @@ import ninebark.metadata.raft.RaftIndex;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
+@Tag("gate")
 class IndexCommandTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

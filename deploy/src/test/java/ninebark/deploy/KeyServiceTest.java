@@ -20,6 +20,7 @@ import java.util.Optional;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.gateway.http.message.Headers;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -28,6 +29,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A root key that a key service encrypts: the KMS of another store, and the protocol of Vault. */
+@Tag("gate")
 class KeyServiceTest {
   private static final ClientKey KEY =
       new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());

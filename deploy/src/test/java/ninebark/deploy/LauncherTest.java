@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher of the packages, with a script in place of Java. */
+@Tag("gate")
 class LauncherTest {
   /** The launcher stops the recorded start when it reads the line. */
   private static final String JAVA =

@@ -17,6 +17,7 @@ import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.http.message.PercentCoding;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -26,6 +27,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.iam.IamClient;
 
 /** Logins with the passwords of a real LDAP server, configured as USERS.md describes. */
+@Tag("gate")
 class LdapServerTest {
   private static final String USER = "uid=%s,ou=people,dc=example,dc=org";
   private static final String GROUPS = "ou=groups,dc=example,dc=org";

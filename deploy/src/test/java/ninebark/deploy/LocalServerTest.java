@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.AdminClient;
 import ninebark.deploy.admin.LocalServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Commands on the machine of a server, which find its addresses and an access key by themselves.
  */
+@Tag("gate")
 class LocalServerTest {
   @TempDir Path folder;
 

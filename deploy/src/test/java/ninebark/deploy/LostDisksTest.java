@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -22,6 +23,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Reads all objects while two disks or one AZ are missing or corrupt. */
+@Tag("gate")
 @TestInstance(Lifecycle.PER_CLASS)
 class LostDisksTest {
   private static final int[] SIZES = {100, 20 << 10, 40 << 10, 200 << 10, 1 << 20, 5 << 20};

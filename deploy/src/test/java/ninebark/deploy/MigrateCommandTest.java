@@ -33,6 +33,7 @@ import software.amazon.awssdk.services.s3.model.Tag;
 import software.amazon.awssdk.services.s3.model.Tagging;
 
 /** Migration between two stores of this kind; {@link MoveFromMinioIT} has a real MinIO server. */
+@org.junit.jupiter.api.Tag("gate")
 class MigrateCommandTest {
   @TempDir static Path old;
   private static TestStore oldStore;

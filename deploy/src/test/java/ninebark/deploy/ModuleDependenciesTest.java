@@ -16,10 +16,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.gateway.http.client.AddressRule;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Checks the layers of ARCHITECTURE.md: modules depend on lower layers only. */
+@Tag("gate")
 class ModuleDependenciesTest {
   /** The modules of each layer, lowest first. */
   private static final List<List<String>> LAYERS =

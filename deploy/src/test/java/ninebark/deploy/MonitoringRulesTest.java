@@ -6,9 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The shipped alert rules, tested by Prometheus' own tool. */
+@Tag("gate")
 class MonitoringRulesTest {
   private static final Path TESTS = Path.of("src/test/resources/monitoring");
   private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");

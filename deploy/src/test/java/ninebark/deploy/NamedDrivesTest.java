@@ -18,6 +18,7 @@ import ninebark.deploy.plan.DataFolder;
 import ninebark.deploy.plan.DiskFolders;
 import ninebark.deploy.process.Store;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.BytesWrapper;
@@ -25,6 +26,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** A server whose command line names its drives, and no other place for its data. */
+@Tag("gate")
 class NamedDrivesTest {
   private static final InetSocketAddress ANY = InetSocketAddress.createUnresolved("127.0.0.1", 0);
 

@@ -32,7 +32,7 @@ import tools.jackson.databind.JsonNode;
  * -Dninebark.repair.mib=2048} sets the amount of data per disk, {@code -Dninebark.repair.disks=8}
  * the number of disks, which are all filled.
  */
-@Tag("soak")
+@Tag("alone")
 class RepairIT {
   private static final int MIB = Integer.getInteger("ninebark.repair.mib", 4);
   private static final int DISKS = Integer.getInteger("ninebark.repair.disks", 16);

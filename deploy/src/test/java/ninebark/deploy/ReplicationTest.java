@@ -47,6 +47,7 @@ import software.amazon.awssdk.services.s3.model.StorageClass;
 import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Two stores that keep copies of each other's buckets. */
+@org.junit.jupiter.api.Tag("gate")
 class ReplicationTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String BUCKET = "photos";

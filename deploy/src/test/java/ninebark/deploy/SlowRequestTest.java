@@ -14,11 +14,13 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /** Finds out why a request was slow: by a command, and by its exported trace. */
+@Tag("gate")
 class SlowRequestTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

@@ -36,6 +36,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.PartitionedIndex;
 import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -45,6 +46,7 @@ import software.amazon.awssdk.services.s3.model.QueueConfiguration;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Requests of S3 clients to a cluster whose index is split. All processes run in this JVM. */
+@Tag("gate")
 class SplitIndexTest {
   private static final String BUCKET = "bucket";
   private static final UUID PARTITION = new UUID(1, 2);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -20,6 +21,7 @@ import software.amazon.awssdk.services.s3.model.StorageClass;
 import software.amazon.awssdk.services.s3.model.Tiering;
 
 /** Moves objects between the access tiers of INTELLIGENT_TIERING, with days of 100 ms. */
+@Tag("gate")
 class TieringTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String BUCKET = "tiered";

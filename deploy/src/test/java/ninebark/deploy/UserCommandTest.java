@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import ninebark.deploy.user.UserCommand;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -23,6 +24,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Bucket;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
+@Tag("gate")
 class UserCommandTest {
   private static final Pattern KEY = Pattern.compile("access key +(\\S+)\\s+secret key +(\\S+)");
 

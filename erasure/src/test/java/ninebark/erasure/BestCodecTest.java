@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.Random;
 import ninebark.erasure.jit.VectorApi;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class BestCodecTest {
   @Test
   void the_best_codec_is_correct_before_and_after_the_selection() throws InterruptedException {

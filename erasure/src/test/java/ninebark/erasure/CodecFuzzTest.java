@@ -7,11 +7,13 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import ninebark.erasure.Scheme.Generator;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Derives a stripe, a loss and a corruption from any input. Without {@code JAZZER_FUZZ=1} only the
  * saved inputs run.
  */
+@Tag("gate")
 class CodecFuzzTest {
   @FuzzTest
   void lost_shards_are_reconstructed_and_corruption_is_detected(FuzzedDataProvider input) {

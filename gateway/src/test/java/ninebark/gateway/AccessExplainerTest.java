@@ -14,10 +14,12 @@ import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.http.error.S3Exception;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.iam.model.StatusType;
 
 /** Explanations of decisions agree with the answers to real requests. */
+@Tag("gate")
 class AccessExplainerTest {
   private static final String OTHER_ROOT = "arn:aws:iam::" + TestStore.OTHER.number() + ":root";
   private static final String READER = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";

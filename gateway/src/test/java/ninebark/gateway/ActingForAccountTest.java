@@ -7,12 +7,14 @@ import ninebark.gateway.protocol.request.AccountHeader;
 import ninebark.metadata.AccountId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Copies between stores read and write the buckets of all accounts, as no user can. */
+@Tag("gate")
 class ActingForAccountTest {
   private static final String BUCKET = "of-another-account";
   private static final String ALL =

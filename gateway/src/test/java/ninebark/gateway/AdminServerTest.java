@@ -36,11 +36,13 @@ import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.Index;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.iam.IamClient;
 import software.amazon.awssdk.services.iam.model.StatusType;
 
 /** The admin listener: open health checks, metrics with a token, pages with a signature. */
+@Tag("gate")
 class AdminServerTest {
   private static final String TOKEN = "a-token-for-metrics";
   private static final Signer ROOT = signer(TestStore.ACCESS_KEY, TestStore.SECRET_KEY);

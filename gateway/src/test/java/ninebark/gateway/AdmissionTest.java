@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Requests of a client that has reached its memory limit. */
+@Tag("gate")
 @Timeout(60)
 class AdmissionTest {
   private static final byte[] BODY = "bytes".getBytes(StandardCharsets.UTF_8);

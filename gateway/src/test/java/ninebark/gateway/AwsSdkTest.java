@@ -12,6 +12,7 @@ import ninebark.gateway.conformance.Covers;
 import ninebark.gateway.protocol.request.S3Operation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -38,6 +39,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
   S3Operation.LIST_OBJECTS_V2,
   S3Operation.COMPLETE_MULTIPART_UPLOAD
 })
+@Tag("gate")
 class AwsSdkTest {
   private static final String BUCKET = "sdk-bucket";
   private static TestStore store;

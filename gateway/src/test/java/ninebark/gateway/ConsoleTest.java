@@ -17,10 +17,12 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminPage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.core.sync.RequestBody;
 
 /** The requests of the web console: who may send them, and what their responses may do. */
+@Tag("gate")
 class ConsoleTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final String HTML = "<script>alert(1)</script>";

@@ -13,12 +13,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests that text from clients cannot forge log lines. */
+@Tag("gate")
 class LogInjectionTest {
   private static final Pattern LINE =
       Pattern.compile("\\{(\"\\w+\":(\"([^\"\\\\]|\\\\.)*\"|\\d+)(,(?=\")|(?=})))+}");

@@ -39,6 +39,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Applications use this store while some objects are still in the old one. */
+@org.junit.jupiter.api.Tag("gate")
 class ReadThroughTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 

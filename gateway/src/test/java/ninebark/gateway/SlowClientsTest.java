@@ -22,12 +22,14 @@ import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.digest.Sha256;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Tests that many, slow or large clients take memory only from themselves. */
+@Tag("gate")
 @Timeout(120)
 class SlowClientsTest {
   /** Client memory; a quarter of it is for unauthenticated clients. */

@@ -21,10 +21,12 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Reply;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Tests that a long completion keeps its connection alive and can still fail. */
+@Tag("gate")
 class SlowOperationResponseTest {
   private static TestStore store;
   private static SlowIndex index;

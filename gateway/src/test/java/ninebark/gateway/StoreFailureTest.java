@@ -13,6 +13,7 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.UnwritableException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -23,6 +24,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Tests the responses to clients when the store fails or writes conflict. */
+@Tag("gate")
 class StoreFailureTest {
   private static TestStore store;
   private static S3Client s3;

@@ -19,11 +19,13 @@ import ninebark.gateway.http.message.Target;
 import ninebark.gateway.protocol.digest.Sha256;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the gateway with raw HTTP that SDKs do not send. */
+@Tag("gate")
 class WireTest {
   private static final Signer SIGNER =
       new Signer(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "us-east-1");

@@ -33,8 +33,7 @@ class GoldenRecordsTest {
   private static final Path FILE = Path.of("src/test/resources/golden/records.txt");
   private static final String REWRITE =
       "until version 0.1, rewrite the golden file with"
-          + " ./ninebark test -pl metadata -am -Dtest=GoldenRecordsTest"
-          + " -Dsurefire.failIfNoSpecifiedTests=false -Dninebark.golden=write";
+          + " ./ninebark test GoldenRecordsTest -Dninebark.golden=write";
 
   private static final List<Class<?>> TYPES =
       List.of(

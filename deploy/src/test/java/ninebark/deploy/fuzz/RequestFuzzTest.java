@@ -2,12 +2,14 @@ package ninebark.deploy.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.code_intelligence.jazzer.api.BugDetectors;
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.deploy.fuzz.FuzzedStore.BucketKind;
 import ninebark.storagenode.file.Folders;
@@ -80,6 +82,8 @@ class RequestFuzzTest {
 
   /** Each session may create users, of which an account has at most 5,000. */
   private static final int SESSIONS_PER_STORE = 250;
+
+  private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1");
 
   @TempDir static Path folder;
   private static FuzzedStore store;
@@ -160,9 +164,12 @@ class RequestFuzzTest {
     return value.matches("\"?\\d+\"?") ? NUMBERS : TEXTS.subList(first, first + 4);
   }
 
-  /** Searches with {@code JAZZER_FUZZ=1}, as the soak tests do; otherwise it runs once. */
+  /** Searches with {@code JAZZER_FUZZ=1}. Its random seeds make the first inputs long enough. */
   @FuzzTest(maxDuration = "1h")
+  @Tag("soak")
   void so_may_the_values_of_any_sequence_of_requests(FuzzedDataProvider input) throws Exception {
+    // Jazzer reports each other connection, also one that a worker makes between two inputs.
+    var _ = BugDetectors.allowNetworkConnections((host, _) -> LOOPBACK.contains(host));
     var session = session(input.pickValue(BucketKind.values()));
     for (int count = 0; count < 12 && input.remainingBytes() > 0; count++) {
       var request = input.pickValue(REQUESTS);

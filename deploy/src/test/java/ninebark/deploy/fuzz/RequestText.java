@@ -29,7 +29,7 @@ record RequestText(String text) {
 
   private static final Pattern MULTIPART = Pattern.compile("\\\\n\\\\n(\\w+)|name=\"([^\"]*)");
 
-  /** How a value is escaped. */
+  /** The syntax around a value, which decides how it is escaped. */
   enum Syntax {
     URL,
     HEADER,

@@ -12,9 +12,11 @@ import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.RaftIndex;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class BackgroundLeaderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -21,6 +21,7 @@ final class Simulation {
   /** One of so many clusters exists until old data must be gone. */
   private static final int AGED_PART = 4;
 
+  private static final Duration SHORT_BUSY_TIME = Duration.ofMinutes(2);
   private static final Duration REPORT_INTERVAL = Duration.ofMinutes(5);
   private static final int CLIENT_COUNT = 5;
   private static final Duration CLIENT_PAUSE = Duration.ofSeconds(2);
@@ -44,9 +45,9 @@ final class Simulation {
   private Simulation() {}
 
   /**
-   * Usage: {@code replay SEED}, {@code repeat SEED}, {@code find FAULT SECONDS}, {@code run
-   * SECONDS}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken, or if a
-   * planted fault was not found.
+   * Usage: {@code replay SEED}, {@code short SEED}, {@code repeat SEED}, {@code find FAULT
+   * SECONDS}, {@code run SECONDS [SEED]}, {@code poll} or {@code monitors}. Exits with 1 if a
+   * guarantee was broken, or if a planted fault was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.
@@ -65,11 +66,15 @@ final class Simulation {
     var _ = simulate(0, ReplicatedLog.Fault.NONE, Duration.ofSeconds(10));
     boolean isGood =
         switch (arguments[0]) {
-          case "replay" -> isGood(Long.parseLong(arguments[1]));
+          case "replay" -> isGood(Long.parseLong(arguments[1]), BUSY_TIME);
           case "repeat" -> isRepeatable(Long.parseLong(arguments[1]));
           case "find" ->
               isFound(ReplicatedLog.Fault.valueOf(arguments[1]), Long.parseLong(arguments[2]));
-          case "run" -> run(Long.parseLong(arguments[1]));
+          case "short" -> isGood(Long.parseLong(arguments[1]), SHORT_BUSY_TIME);
+          case "run" ->
+              run(
+                  Long.parseLong(arguments[1]),
+                  arguments.length > 2 ? Long.parseLong(arguments[2]) : System.nanoTime());
           default -> throw new IllegalArgumentException("unknown command " + arguments[0]);
         };
     System.out.flush();
@@ -181,8 +186,8 @@ final class Simulation {
     return shortest;
   }
 
-  private static boolean isGood(long seed) throws IOException {
-    var result = simulate(seed, ReplicatedLog.Fault.NONE, BUSY_TIME);
+  private static boolean isGood(long seed, Duration busyTime) throws IOException {
+    var result = simulate(seed, ReplicatedLog.Fault.NONE, busyTime);
     System.out.printf("seed %d: %s, history %x%n", seed, result.description, result.hash);
     result.violation.ifPresent(found -> found.printStackTrace(System.out));
     return result.violation.isEmpty();
@@ -220,11 +225,11 @@ final class Simulation {
   }
 
   /** Simulates new clusters for so long. Prints each broken guarantee at once. */
-  private static boolean run(long seconds) throws IOException {
+  private static boolean run(long seconds, long firstSeed) throws IOException {
     long begin = System.nanoTime();
     long end = begin + Duration.ofSeconds(seconds).toNanos();
     long nextReport = begin + REPORT_INTERVAL.toNanos();
-    var seeds = new SplittableRandom(begin);
+    var seeds = new SplittableRandom(firstSeed);
     int count = 0;
     long requests = 0;
     int broken = 0;

@@ -16,8 +16,8 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,13 +29,12 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class SimulationTest {
   private static final String REPLAY =
-      "./ninebark test -pl deploy -am -Dtest=SimulationTest"
-          + " -Dsurefire.failIfNoSpecifiedTests=false -Dninebark.seed=";
+      "./ninebark test 'SimulationTest#clusters*' -Dninebark.seed=";
 
-  /** Set for long runs. They also show that faults are found which the store once had. */
+  /** Set for long runs, which take new seeds. */
   private static final String LONG_RUN = "ninebark.minutes";
 
-  /** Time to simulate new clusters in each build. */
+  /** Time to simulate clusters in the gate, with fixed seeds. */
   private static final long USUAL_SECONDS = 120;
 
   /**
@@ -168,57 +167,68 @@ class SimulationTest {
   }
 
   @Test
+  void a_cluster_keeps_its_guarantees_for_some_minutes() throws IOException, InterruptedException {
+    simulate("short", "1");
+  }
+
+  @Test
+  @Tag("gate")
   void the_same_seed_gives_the_same_history() throws IOException, InterruptedException {
     simulate("repeat", "1");
   }
 
   @Test
+  @Tag("gate")
   void threads_that_wait_for_a_monitor_continue_at_fixed_times()
       throws IOException, InterruptedException {
     simulate("monitors");
   }
 
   @Test
+  @Tag("gate")
   void time_passes_for_an_event_loop_that_polls() throws IOException, InterruptedException {
     simulate("poll");
   }
 
   @Test
+  @Tag("gate")
   void an_acknowledged_entry_that_a_replica_lacks_is_found()
       throws IOException, InterruptedException {
     simulate("find", ReplicatedLog.Fault.EARLY_ACKNOWLEDGEMENT.name(), SECONDS);
   }
 
   @ParameterizedTest
+  @Tag("soak")
   @EnumSource(value = ReplicatedLog.Fault.class, mode = EXCLUDE, names = "NONE")
-  @EnabledIfSystemProperty(named = LONG_RUN, matches = "\\d+")
   void each_broken_promise_of_the_log_is_found(ReplicatedLog.Fault fault)
       throws IOException, InterruptedException {
     simulate("find", fault.name(), SECONDS);
   }
 
   @ParameterizedTest
+  @Tag("gate")
   @EnumSource(PlantedFault.class)
   void a_fault_can_still_be_planted(PlantedFault fault) throws IOException {
     plant(fault.source, fault.correct, fault.wrong);
   }
 
   @ParameterizedTest
+  @Tag("soak")
   @EnumSource(PlantedFault.class)
-  @EnabledIfSystemProperty(named = LONG_RUN, matches = "\\d+")
   void a_fault_of_each_part_is_found(PlantedFault fault) throws IOException, InterruptedException {
     plant(fault.source, fault.correct, fault.wrong);
     simulate("find", ReplicatedLog.Fault.NONE.name(), SECONDS);
   }
 
   @Test
+  @Tag("gate")
   void clusters_keep_their_guarantees() throws IOException, InterruptedException {
     var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
     if (seed.isPresent()) {
       simulate("replay", seed.get().toString());
     } else if (Long.getLong(LONG_RUN) == null) {
       // In a build, other tests use the second processor.
-      simulate("run", Long.toString(USUAL_SECONDS));
+      simulate("run", Long.toString(USUAL_SECONDS), "1");
     } else {
       var parts = new ArrayList<Executable>();
       for (long left = Long.getLong(LONG_RUN); left > 0; left -= PROCESS_MINUTES) {

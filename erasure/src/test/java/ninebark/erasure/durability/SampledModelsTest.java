@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Compares the Monte Carlo models with the exact chain. Every seed is fixed and printed on failure.
  */
+@Tag("gate")
 class SampledModelsTest {
   private static final FailureRate AFR = FailureRate.ofAfrPercent(1.6);
   private static final Duration SIX_HOURS = Duration.ofHours(6);

@@ -9,8 +9,10 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.erasure.Codecs;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class NativeKernelTest {
   @Test
   void a_library_with_all_functions_is_accepted() {

@@ -13,8 +13,11 @@ import java.util.concurrent.Future;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
+@net.jqwik.api.Tag("gate")
 class Md5ServiceTest {
   @Property(tries = 20)
   void streams_of_different_lengths_that_overlap_get_the_digests_of_the_jdk(

@@ -9,6 +9,7 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.request.S3Operation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +26,7 @@ import software.amazon.awssdk.services.s3.model.NoSuchAnnotationException;
   S3Operation.LIST_OBJECT_ANNOTATIONS,
   S3Operation.DELETE_OBJECT_ANNOTATION
 })
+@Tag("gate")
 class AnnotationsTest {
   private static final int MAX_BYTES = 1 << 20;
   private static TestStore store;

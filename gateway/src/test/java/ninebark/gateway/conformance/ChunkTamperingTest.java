@@ -21,11 +21,13 @@ import ninebark.gateway.protocol.digest.Sha256;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tampered bodies in signed chunks. They must be refused and leave no data. */
+@Tag("gate")
 class ChunkTamperingTest {
   private static final Signer SIGNER =
       new Signer(TestStore.ACCESS_KEY, TestStore.SECRET_KEY, "us-east-1");

@@ -48,8 +48,7 @@ import ninebark.storagenode.Stripes;
  */
 final class CoverageTable {
   static final String BEGIN =
-      "<!-- generated from S3Operation; renew it with: ./ninebark test -pl gateway -am"
-          + " -Dtest=CoverageTableTest -Dsurefire.failIfNoSpecifiedTests=false"
+      "<!-- generated from S3Operation; renew it with: ./ninebark test CoverageTableTest"
           + " -Dninebark.coverage=write -->";
   static final String END = "<!-- end of the generated table -->";
 

@@ -20,6 +20,7 @@ import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Malicious documents for every operation that reads one. Each must be refused as a client error,
  * without fetching, reading or storing anything.
  */
+@Tag("gate")
 class HostileDocumentsTest {
   private static final String SECRET = "the secret of a file";
 

@@ -6,11 +6,13 @@ import java.util.List;
 import ninebark.gateway.TestStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Differences from S3 that users of other stores have reported. Each test names its report. */
+@Tag("gate")
 class ReportedBugsTest {
   private static TestStore store;
   private static SignedHttp http;

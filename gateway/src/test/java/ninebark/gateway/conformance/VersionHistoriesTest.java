@@ -16,12 +16,14 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.S3Operation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random operations on one bucket, compared with a small model. After each step, both listings in
  * pages of any size and all reads must agree with it.
  */
+@Tag("gate")
 @Covers({S3Operation.LIST_OBJECTS_V2, S3Operation.LIST_OBJECT_VERSIONS, S3Operation.GET_OBJECT})
 class VersionHistoriesTest {
   private static final int HISTORIES = 8;

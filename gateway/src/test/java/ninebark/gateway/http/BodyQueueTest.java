@@ -8,9 +8,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
 import org.jetbrains.lincheck.LincheckAssertionError;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The hand-over of a request body, in many orders of the steps of event loop and reader. */
+@Tag("gate")
 class BodyQueueTest {
   /** Orders that the model checker tries. It refutes the wrong rule below within this number. */
   private static final int ORDERS = 100;

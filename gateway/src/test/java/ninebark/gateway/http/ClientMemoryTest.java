@@ -8,8 +8,10 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class ClientMemoryTest {
   /** Unauthenticated clients share a quarter of this. */
   private static final int TOTAL_BYTES = 4_000_000;

@@ -24,10 +24,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.http.message.Headers;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests closing a listener, and its treatment of clients that are too many or too slow. */
+@Tag("gate")
 @Timeout(60)
 class HttpServerTest {
   private static final int PIECE_BYTES = 1 << 20;

@@ -31,10 +31,12 @@ import ninebark.gateway.http.message.Headers;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HTTPS listeners: certificates, protocol versions, large responses, plain requests. */
+@Tag("gate")
 class HttpsTest {
   private static final byte[] BODY = new byte[3_000_000];
 

@@ -15,12 +15,14 @@ import ninebark.gateway.http.ServerCertificates.PemFiles;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcePEMEncryptorBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Kinds of certificates: with each one HTTPS works, or the start is refused with the reason. */
+@Tag("gate")
 class ServerCertificatesTest {
   @TempDir Path folder;
 

@@ -65,6 +65,7 @@ import org.junit.jupiter.api.Test;
  * Simulates a month of writes, deletes, tags, locks and changing rules in three buckets, and
  * compares each day with {@link AgeModel}.
  */
+@org.junit.jupiter.api.Tag("gate")
 class MonthOfLifeTest {
   private static final AccountId OWNER = new AccountId("owner");
   private static final DocumentName DOCUMENT = DocumentName.of("lifecycle");

@@ -26,6 +26,8 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.TimeoutIOException;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Changes the members of the index's Raft group while it is in use. One replica changes at a time,
@@ -39,6 +41,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * <p>Threads: safe; calls block until the change is committed.
  */
 public final class IndexMembers implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexMembers.class);
+
   /** Far more than a new replica needs to receive a snapshot and catch up. */
   private static final Duration CHANGE_TIMEOUT = Duration.ofHours(1);
 
@@ -293,8 +297,12 @@ public final class IndexMembers implements AutoCloseable {
       } catch (IOException e) {
         failure = e;
       }
+      boolean isTimedOut = hasCause(failure, ReconfigurationTimeoutException.class);
+      if (isTimedOut) {
+        LOG.info("index members {}: a new replica did not catch up in time", names(target));
+      }
       boolean isRepeated =
-          hasCause(failure, ReconfigurationTimeoutException.class)
+          isTimedOut
               ? ++joinAttempts < MAX_JOIN_ATTEMPTS && findSilentJoiner(current, target).isEmpty()
               : System.nanoTime() - begun <= retryTime(failure).toNanos();
       if (!isRepeated) {

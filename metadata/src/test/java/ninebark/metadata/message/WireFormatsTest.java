@@ -16,11 +16,13 @@ import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.storagenode.record.RecordCodec;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Commands, replies, queries and responses are decoded as they were encoded. */
+@Tag("gate")
 class WireFormatsTest {
   static Stream<Object> commands() {
     return RecordSamples.of(Command.class).stream();

@@ -37,10 +37,12 @@ import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The folders of the test stand for drives. */
+@Tag("gate")
 class IndexMirrorsTest {
   private final RocksMemory memory = new RocksMemory(8 << 20, 8 << 20);
 

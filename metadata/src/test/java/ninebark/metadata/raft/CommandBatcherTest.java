@@ -30,9 +30,11 @@ import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class CommandBatcherTest {
   private static final byte[] COMMAND = CommandFormat.encode(new Command.RaiseGcWatermark(1));
 

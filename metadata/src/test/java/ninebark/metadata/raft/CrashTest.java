@@ -13,9 +13,11 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class CrashTest {
   @TempDir Path folder;
 

@@ -15,6 +15,7 @@ import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A torn last write is trimmed, damage is not. The tests delete the rows that a crash would have
  * left behind the log, so that the log alone must restore the state.
  */
+@Tag("gate")
 class DamagedLogTest {
   private static final RocksMemory MEMORY = new RocksMemory(8 << 20, 8 << 20);
   private static final int PUTS = 20;

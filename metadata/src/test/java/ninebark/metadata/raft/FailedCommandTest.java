@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A command that throws in the state machine, with the real Ratis and RocksDB. */
+@Tag("gate")
 class FailedCommandTest {
   private static final RocksMemory MEMORY = new RocksMemory(8 << 20, 8 << 20);
   private static final BucketId LOCKED = new BucketId(1);
@@ -66,7 +67,6 @@ class FailedCommandTest {
   }
 
   @Test
-  @Tag("gate")
   void all_replicas_stay_equal_and_one_with_another_outcome_is_resynced() throws Exception {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
         var remote = group.connect()) {

@@ -22,9 +22,11 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class GroupTest {
   @TempDir Path folder;
 

@@ -21,10 +21,12 @@ import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Inspections find damage in the files of a running replica before a query needs them. */
+@Tag("gate")
 class IndexInspectionTest {
   private static final RocksMemory MEMORY = new RocksMemory(8 << 20, 8 << 20);
   private static final int FLIPS_PER_FILE = 1;

@@ -3,13 +3,17 @@ package ninebark.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
@@ -20,9 +24,12 @@ import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
+@Tag("gate")
 class MembersTest {
   /** So small that a replica which misses a few hundred entries needs a snapshot. */
   private static final IndexLimits SMALL =
@@ -220,30 +227,38 @@ class MembersTest {
       group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
       var joiner = ReplicaProcess.startJoining(group.folderOf("r2"), group.group, "r2");
       var peers = group.group.peers().stream().map(IndexGroup::raftPeer).toList();
+      var timedOut = new CountDownLatch(1);
+      var appender =
+          new AppenderBase<ILoggingEvent>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+              if (event.getMessage().contains("did not catch up")) {
+                timedOut.countDown();
+              }
+            }
+          };
+      appender.start();
+      var log = (Logger) LoggerFactory.getLogger(IndexMembers.class);
+      log.setLevel(Level.INFO);
+      log.addAppender(appender);
       try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
           var threads = Executors.newSingleThreadExecutor()) {
         assertThat(joiner.leads()).isFalse();
         joiner.signal("STOP");
-        var caller = new CompletableFuture<Thread>();
         var change =
             threads.submit(
                 () -> {
-                  caller.complete(Thread.currentThread());
                   members.setMembers(peers.subList(0, 1), peers);
                   return null;
                 });
-        // When the leader has given the replica up, the change asks whether it responds at all.
-        TestGroup.await(
-            "a replica that was given up",
-            () ->
-                Arrays.stream(caller.get().getStackTrace())
-                    .filter(call -> call.getMethodName().equals("findSilentJoiner"))
-                    .findFirst()
-                    .orElse(null));
+        assertThat(timedOut.await(1, TimeUnit.MINUTES))
+            .as("the leader gave the replica up")
+            .isTrue();
         joiner.signal("CONT");
         change.get(1, TimeUnit.MINUTES);
         assertThat(ids(members)).containsExactly("r1", "r2");
       } finally {
+        log.detachAppender(appender);
         joiner.kill();
       }
     }

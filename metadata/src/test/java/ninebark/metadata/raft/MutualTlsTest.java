@@ -22,9 +22,11 @@ import ninebark.metadata.Query;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.Credentials;
 import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class MutualTlsTest {
   private static final char[] PASSWORD = "password".toCharArray();
 

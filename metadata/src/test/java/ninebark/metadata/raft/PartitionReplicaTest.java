@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The second partition of an index moves between servers, and is repaired, while it is used. */
+@Tag("gate")
 class PartitionReplicaTest {
   private static final UUID SECOND = new UUID(1, 2);
   private static final int REGISTERS = 8;

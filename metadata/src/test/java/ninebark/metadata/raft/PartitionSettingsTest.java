@@ -22,10 +22,12 @@ import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Access rights of requests to a second partition, with three replicas. */
+@Tag("gate")
 class PartitionSettingsTest {
   private static final int CHANGES = 20;
   private static final IndexLimits PATIENT =

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Splits and merges of a keyspace under load, with three replicas as processes that end at each
  * step, as after a power failure.
  */
+@Tag("gate")
 class PartitionSplitTest {
   private static final int CLIENTS = 2;
   private static final int REGISTERS = 8;

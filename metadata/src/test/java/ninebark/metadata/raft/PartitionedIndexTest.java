@@ -58,12 +58,14 @@ import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random requests to an index that is split again and again, compared with one that is never split.
  * Without Raft and disks; {@link PartitionSplitTest} has both.
  */
+@Tag("gate")
 class PartitionedIndexTest {
   private static final AccountId OWNER = new AccountId("owner");
   private static final int KEYS = 24;

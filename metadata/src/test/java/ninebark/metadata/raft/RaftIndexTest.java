@@ -32,9 +32,11 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 public class RaftIndexTest {
   private static final AccountId OWNER = new AccountId("owner");
   private static final RocksMemory MEMORY = new RocksMemory(8 << 20, 8 << 20);

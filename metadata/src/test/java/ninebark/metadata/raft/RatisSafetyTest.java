@@ -13,6 +13,7 @@ import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The safety gaps of Ratis that this module closes; {@link DamagedLogTest} covers damage in the
  * log.
  */
+@Tag("gate")
 class RatisSafetyTest {
   @TempDir Path folder;
 

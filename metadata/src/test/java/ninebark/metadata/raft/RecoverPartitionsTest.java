@@ -69,6 +69,7 @@ import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.stripe.StripeStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +80,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Recovers an index from snapshots of different times, on real disks. Its partitions begin at the
  * keys "h" and "p" of the bucket "kept".
  */
+@Tag("gate")
 class RecoverPartitionsTest {
   private static final UUID CLUSTER = new UUID(1, 1);
   private static final AccountId OWNER = new AccountId("owner");

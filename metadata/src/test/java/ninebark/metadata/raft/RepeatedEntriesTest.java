@@ -22,10 +22,12 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The test is the leader r2, and sends entries to the replica r1. */
+@Tag("gate")
 class RepeatedEntriesTest {
   private static final int ROUNDS = 50;
   private static final long TERM = 1;

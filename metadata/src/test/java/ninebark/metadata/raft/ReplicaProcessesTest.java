@@ -28,6 +28,7 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three replicas as processes, clients that record their operations, and injected faults. {@link
  * PartitionSplitTest} lets all replicas end at once.
  */
+@Tag("gate")
 class ReplicaProcessesTest {
   private static final int CLIENTS = 4;
   private static final int REGISTERS = 24;

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One of three replicas is damaged and re-syncs its files from the others. */
+@Tag("gate")
 class SelfRepairingIndexTest {
   /** So small that the beginning of the log is purged, and a re-synced replica needs a snapshot. */
   private static final IndexLimits SMALL =

@@ -34,6 +34,7 @@ import ninebark.metadata.state.IndexStateMachine;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One replica that splits its partition and ends after any step, with the files that kill -9
  * leaves. It must then reach the same two states as a replica that never ended.
  */
+@Tag("gate")
 class SplitRecoveryTest {
   private static final UUID GROUP = new UUID(1, 1);
   private static final UUID NEXT = new UUID(2, 2);

@@ -14,10 +14,12 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades of a single server to an invented next release, in which versioning is new. */
+@Tag("gate")
 class UpgradeTest {
   private static final Features NEXT_RELEASE =
       new Features(2, message -> message instanceof Command.SetVersioning ? 2 : 1);

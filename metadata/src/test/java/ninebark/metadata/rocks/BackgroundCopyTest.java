@@ -19,10 +19,12 @@ import ninebark.metadata.state.Draft;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The rows are copied for a split while entries are applied. Each entry replaces the only row. */
+@Tag("gate")
 class BackgroundCopyTest {
   private static final byte[] FIRST = key(0);
   private static final byte[] LAST = key(Integer.MAX_VALUE);

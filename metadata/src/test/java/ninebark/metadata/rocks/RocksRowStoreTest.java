@@ -24,11 +24,13 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.shard.RocksMemory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDB;
 
+@Tag("gate")
 class RocksRowStoreTest {
   private static final byte[] KEY = {'k'};
   private static final byte[] KEY_BEFORE_ALL = {};

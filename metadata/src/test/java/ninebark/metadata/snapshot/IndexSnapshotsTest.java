@@ -37,11 +37,13 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("gate")
 class IndexSnapshotsTest {
   private static final byte[] TABLE = {1, 2, 3, 4, 5};
 

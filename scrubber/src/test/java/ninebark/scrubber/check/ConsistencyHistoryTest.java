@@ -11,12 +11,14 @@ import ninebark.metadata.UploadId;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.storagenode.DiskState;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random histories of writes, deletions, lost and misplaced shards, outages, and restarts of the
  * consistency check. Afterwards the disks hold all shards of referenced stripes and no others.
  */
+@Tag("gate")
 class ConsistencyHistoryTest {
   private static final int SEEDS = Integer.getInteger("ninebark.seeds", 60);
 

@@ -50,6 +50,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Verification;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.Test;
  * <p>The index, the cluster map and everything that decides about redundancy are real. Disks are in
  * memory, and time passes in steps.
  */
+@Tag("gate")
 class OperatorModelTest {
   private static final Scheme SCHEME = Scheme.rs(4, 2);
   private static final int DISKS = 12;

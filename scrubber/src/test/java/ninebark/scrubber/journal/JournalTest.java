@@ -25,10 +25,12 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.file.RealDiskFiles;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journal restores the scrubber's state, whenever the process stopped. */
+@Tag("gate")
 class JournalTest {
   private static final UUID CLUSTER = new UUID(1, 2);
 

@@ -25,8 +25,10 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Relocation.Result;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class RebalancerTest {
   private static final Scheme SCHEME = Scheme.rs(4, 2);
   private static final RebalanceConfig AT_ONCE =

@@ -42,9 +42,11 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.StripeBalancing;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** New disks get their share of existing stripes. */
+@Tag("gate")
 class StripeRebalancerTest {
   private static final Scheme SCHEME = Scheme.rs(4, 2);
   private static final AccountId OWNER = new AccountId("owner");

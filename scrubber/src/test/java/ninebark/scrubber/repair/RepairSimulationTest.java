@@ -25,12 +25,14 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A seeded single-threaded simulation of a cluster with damage, failed disks, failing calls and
  * kills.
  */
+@Tag("gate")
 class RepairSimulationTest {
   private static final Scheme SCHEME = Scheme.rs(4, 3);
   private static final int SEEDS = Integer.getInteger("ninebark.seeds", 150);

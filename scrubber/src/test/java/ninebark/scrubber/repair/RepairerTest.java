@@ -23,10 +23,12 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The repairer with its threads, over disks in memory. */
+@Tag("gate")
 class RepairerTest {
   private static final Scheme SCHEME = Scheme.rs(4, 3);
   private static final int STRIPES = 300;

@@ -30,10 +30,12 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The scrub of one disk. */
+@Tag("gate")
 @Timeout(60)
 class DiskScrubTest {
   private static final Scheme SCHEME = Scheme.rs(4, 2);

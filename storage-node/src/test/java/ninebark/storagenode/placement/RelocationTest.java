@@ -17,8 +17,10 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.placement.Relocation.Result;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class RelocationTest {
   private static final Scheme SCHEME = Scheme.rs(6, 2);
   private static final Placement.Demand REQUIRED = new Placement.Demand(2, 0, 1);

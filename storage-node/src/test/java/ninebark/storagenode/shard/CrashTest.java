@@ -15,9 +15,11 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the shards after a crash at any moment with a simple model of the acknowledged ones. */
+@Tag("gate")
 class CrashTest {
   /** A disk, and the model of its shards. */
   private static final class History {

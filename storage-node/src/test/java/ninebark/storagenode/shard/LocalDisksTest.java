@@ -16,9 +16,11 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class LocalDisksTest {
   private static final UUID CLUSTER = new UUID(1, 2);
 

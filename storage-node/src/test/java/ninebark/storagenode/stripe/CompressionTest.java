@@ -25,10 +25,12 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests compressed stripes. */
+@Tag("gate")
 class CompressionTest {
   static final StripeKind COMPRESSED =
       new StripeKind(TestCluster.RS62, Optional.empty(), Optional.of(Compression.ZSTD));

@@ -13,11 +13,13 @@ import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests writers whose data arrives slowly while other writers wait for memory. */
+@Tag("gate")
 @Timeout(120)
 class SlowWriterTest {
   private static final int STRIPE_SHARDS = 1 << 20;

@@ -38,6 +38,7 @@ import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.shard.ShardStoreConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests stalled and failing disks, and many writers with little memory. */
+@Tag("gate")
 class TroubleTest {
   private static final StripeConfig TIGHT =
       new StripeConfig(

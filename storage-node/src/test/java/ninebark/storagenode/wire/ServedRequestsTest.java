@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The flow control between nodes. */
+@Tag("gate")
 class ServedRequestsTest {
   /** Orders of the steps of event loop and requests that the model checker tries. */
   private static final int ORDERS = 100;

@@ -55,10 +55,12 @@ import ninebark.storagenode.trust.ClusterSecurity;
 import ninebark.storagenode.trust.Credentials;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests disks that are used over the network. */
+@Tag("gate")
 class WireTest {
   private static final UUID CLUSTER = new UUID(1, 2);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -21,10 +21,12 @@ import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotation of the root key, with the identities of several gateways. */
+@Tag("gate")
 class RootKeyRotationTest {
   private static final byte[] FIRST = new byte[RootKeys.KEY_BYTES];
   private static final int USERS = 230;

@@ -23,11 +23,13 @@ import ninebark.gateway.access.identities.IamResource.UserKey;
 import ninebark.gateway.access.identities.SharedIdentities.Sent;
 import ninebark.metadata.fixture.MemoryIndex;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two stores that copy changes of their identities to each other. */
+@Tag("gate")
 class SharedIdentitiesTest {
   private static final String ACCOUNT = TestStore.ROOT.number();
 

@@ -26,8 +26,10 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
 import org.jetbrains.lincheck.Lincheck;
 import org.jetbrains.lincheck.LincheckAssertionError;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class BucketDocumentsTest {
   /** Orders of the steps of two requests that the model checker tries. */
   private static final int ORDERS = 100;

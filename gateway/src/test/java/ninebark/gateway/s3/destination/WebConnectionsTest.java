@@ -29,9 +29,11 @@ import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class WebConnectionsTest {
   private static final byte[] BODY = "{}".getBytes(StandardCharsets.UTF_8);
   private static final WebConnections.Request REQUEST =

@@ -17,9 +17,11 @@ import ninebark.gateway.access.federation.CodeLoginConfig;
 import ninebark.gateway.http.HttpServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Logins to the web console at an OpenID Connect provider. */
+@Tag("gate")
 class ConsoleLoginTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static TestProvider provider;

@@ -8,11 +8,13 @@ import ninebark.gateway.conformance.SignedHttp.Response;
 import ninebark.gateway.http.message.PercentCoding;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Users who may manage some identities try to get rights that they were not given. */
+@Tag("gate")
 class EscalationTest {
   private static final String IAM = "arn:aws:iam::" + TestStore.ROOT.number() + ":";
   private static final String ADMINISTRATOR = "arn:aws:iam::aws:policy/AdministratorAccess";

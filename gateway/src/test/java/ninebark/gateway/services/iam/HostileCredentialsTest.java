@@ -13,9 +13,11 @@ import ninebark.gateway.access.identities.Session;
 import ninebark.gateway.conformance.SignedHttp;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys and session tokens that attackers made, changed, found or guessed. */
+@Tag("gate")
 class HostileCredentialsTest {
   private static final SecretBox OWN = new SecretBox(new byte[32]);
   private static TestStore store;

@@ -48,6 +48,7 @@ import software.amazon.awssdk.services.sts.model.StsException;
 import software.amazon.awssdk.services.sts.model.Tag;
 
 /** Users, groups, roles and sessions, as the AWS SDK manages and uses them. */
+@org.junit.jupiter.api.Tag("gate")
 class IamTest {
   private static final String BUCKET = "shared";
   private static final String S3_READ_ONLY = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";

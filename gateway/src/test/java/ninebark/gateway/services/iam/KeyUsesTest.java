@@ -17,9 +17,11 @@ import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.SecretBox;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The last uses of access keys, noted by two gateways. */
+@Tag("gate")
 class KeyUsesTest {
   private static final int USERS = 230;
 

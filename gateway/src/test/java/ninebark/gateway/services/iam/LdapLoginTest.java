@@ -35,6 +35,7 @@ import ninebark.gateway.access.federation.LdapConfig;
 import ninebark.gateway.http.TestCertificate;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
@@ -44,6 +45,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Logins with passwords of an LDAP server, as clients of MinIO request them. */
+@Tag("gate")
 class LdapLoginTest {
   private static final String PEOPLE = "ou=people,dc=example,dc=org";
   private static final String GROUPS = "ou=groups,dc=example,dc=org";

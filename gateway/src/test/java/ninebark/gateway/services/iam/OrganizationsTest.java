@@ -8,6 +8,7 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.conformance.SignedHttp;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -24,6 +25,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Accounts and the policies that limit them, as clients of AWS Organizations manage them. */
+@Tag("gate")
 class OrganizationsTest {
   private static final AwsCredentials OTHER =
       AwsBasicCredentials.create(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY);

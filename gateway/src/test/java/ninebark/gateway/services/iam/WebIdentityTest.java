@@ -44,6 +44,7 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityRespon
 import software.amazon.awssdk.services.sts.model.StsException;
 
 /** Logins with tokens of an OpenID Connect provider, by the AWS SDK and by attackers. */
+@org.junit.jupiter.api.Tag("gate")
 class WebIdentityTest {
   private static final String ACCOUNT = TestStore.ROOT.number();
   private static final String BUCKET = "homes";

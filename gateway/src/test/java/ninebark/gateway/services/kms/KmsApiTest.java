@@ -38,6 +38,7 @@ import software.amazon.awssdk.services.kms.model.Tag;
 import software.amazon.awssdk.services.kms.model.UnsupportedOperationException;
 
 /** Keys, as the AWS SDK manages and uses them. */
+@org.junit.jupiter.api.Tag("gate")
 class KmsApiTest {
   private static final String ROOT = TestStore.ROOT.number();
   private static final SdkBytes SECRET = SdkBytes.fromUtf8String("the secret of an application");

@@ -27,9 +27,11 @@ import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.metadata.AccountId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys as S3 uses them for objects. */
+@Tag("gate")
 class KmsKeysTest {
   private static final SecretBox SECRETS = new SecretBox(new byte[32]);
   private static final KeyFactory FACTORY = new KeyFactory(SECRETS, "us-east-1");

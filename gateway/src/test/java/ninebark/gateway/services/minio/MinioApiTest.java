@@ -15,6 +15,7 @@ import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.conformance.SignedHttp.Response;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The admin API, with requests like those of MinIO's client. */
+@Tag("gate")
 class MinioApiTest {
   private static final String ADMIN = "/minio/admin/v3/";
   private static final String BUCKET = "photos";

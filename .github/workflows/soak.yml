@@ -1,0 +1,14 @@
+# For GitHub, Gitea and Forgejo: the long tests, with new seeds.
+name: soak
+on:
+  schedule: [{cron: "17 1 * * *"}]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+      - run: sudo --preserve-env=CI .ci/run --soak
