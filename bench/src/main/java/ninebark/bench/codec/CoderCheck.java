@@ -36,6 +36,9 @@ final class CoderCheck {
   /** Long enough that no wrong result is right by chance. */
   private static final List<Integer> PATTERN_LENGTHS = List.of(67, 521, 1031);
 
+  /** Whole vectors of any width, for which coders have code of their own. */
+  private static final int ALIGNED_PATTERN_LENGTH = 512;
+
   /** Repair traffic is reported for this length, which most numbers of sub-shards divide. */
   private static final int TRAFFIC_LENGTH = 16 * 1024;
 
@@ -89,6 +92,8 @@ final class CoderCheck {
     for (int i = 0; i < patterns.size(); i++) {
       decode(stripes.get(i % stripes.size()), patterns.get(i));
     }
+    var aligned = encoded(ALIGNED_PATTERN_LENGTH, 0);
+    patterns.forEach(pattern -> decode(aligned, pattern));
     var operations = EnumSet.of(Operation.ENCODE, Operation.DECODE, Operation.REPAIR);
     var odd = stripes.getLast();
     var even = encoded(TRAFFIC_LENGTH, 0);
@@ -113,7 +118,9 @@ final class CoderCheck {
       shape.data().stream().forEach(shard -> update(odd, shard));
     }
     for (int length : LENGTHS) {
-      everyOperation(encoded(length, 0), operations);
+      var stripe = encoded(length, 0);
+      everyOperation(stripe, operations);
+      shape.all().stream().forEach(lost -> decode(stripe, ShardSet.of(lost)));
       everyOperation(encoded(length, oddMisalignment()), operations);
     }
     shardSizes.forEach(size -> everyOperation(encoded(Math.toIntExact(size), 0), operations));

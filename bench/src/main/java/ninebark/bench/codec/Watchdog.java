@@ -69,7 +69,8 @@ final class Watchdog implements AutoCloseable {
   /** Returns the step, the failure, and the most useful lines that the coder or the JVM printed. */
   synchronized String explain(String failure) {
     if (hasKilled) {
-      return "%s: hangs, no result within %d s (--timeout)".formatted(step, timeout.toSeconds());
+      return "%s: hangs, no result within %d s; on a busy machine, raise --timeout"
+          .formatted(step, timeout.toSeconds());
     }
     var ofCrash =
         lines.stream()

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import ninebark.bench.coder.BuiltInCoder;
 import ninebark.bench.coder.Coder;
@@ -111,6 +112,30 @@ class CoderCheckTest {
           }
         };
     assertRefused(coder, "lost shards {2,5}", "byte 40 of shard 5");
+  }
+
+  @Test
+  void a_pattern_that_is_wrong_only_for_whole_vectors_is_found() {
+    var coder = wrongFor(ShardSet.of(1, 3), length -> length % 64 == 0);
+    assertRefused(coder, "lost shards {1,3}", "byte 0 of shard 3");
+  }
+
+  @Test
+  void a_single_loss_that_is_wrong_only_for_one_length_is_found() {
+    var coder = wrongFor(ShardSet.of(3), length -> length == 4096);
+    assertRefused(coder, "lost shards {3}, 4096 bytes", "byte 0 of shard 3");
+  }
+
+  private static Coder wrongFor(ShardSet lost, LongPredicate lengths) {
+    return new Correct() {
+      @Override
+      public void decode(MemorySegment[] shards, ShardSet present, ShardSet wanted) {
+        super.decode(shards, present, wanted);
+        if (wanted.equals(lost) && lengths.test(shards[0].byteSize())) {
+          flip(shards[3], 0);
+        }
+      }
+    };
   }
 
   @Test
