@@ -212,7 +212,7 @@ public final class Gateway {
                 ::increment,
             refusals);
     var destinations = new Destinations(config.destinations(), identities);
-    var watches = new ChangeWatches(index);
+    var watches = new ChangeWatches(index, identities);
     var replicationTargets = new ReplicationTargets(index, secrets, kmsKeys::nameElsewhere);
     var backend =
         new Backend(

@@ -9,8 +9,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.access.identities.Session;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
@@ -62,14 +67,22 @@ class ListenBucketNotificationTest {
 
   private HttpResponse<Stream<String>> open(String key, String secret, String path, String query)
       throws IOException, InterruptedException {
+    return open(key, secret, path, query, Optional.empty());
+  }
+
+  private HttpResponse<Stream<String>> open(
+      String key, String secret, String path, String query, Optional<String> token)
+      throws IOException, InterruptedException {
     var host = "127.0.0.1:" + store.port();
+    var headers = Headers.builder().add("host", host);
+    token.ifPresent(text -> headers.add("x-amz-security-token", text));
     var signed =
         new Signer(key, secret, "us-east-1")
             .sign(
                 "GET",
                 path,
                 QueryParameters.parse(query, 10).orElseThrow(),
-                Headers.builder().add("host", host).build(),
+                headers.build(),
                 Sha256.hex(new byte[0]),
                 Instant.now())
             .headers();
@@ -149,6 +162,42 @@ class ListenBucketNotificationTest {
     do {
       http.put("/watched/next", "");
     } while (live.hasNext() && live.next().has("EventName"));
+  }
+
+  /** Watches with a session of the root user. */
+  private Stream<String> linesOfSession(int validSeconds) throws Exception {
+    var now = Instant.now();
+    var account = TestStore.ROOT.number();
+    var session =
+        new Session(
+            "ASIATEMPORARY",
+            "secret",
+            account,
+            "",
+            account,
+            "",
+            List.of(),
+            Map.of(),
+            Map.of(),
+            now,
+            now.plusSeconds(validSeconds),
+            TestStore.ACCESS_KEY);
+    var token = Optional.of(session.seal(new SecretBox(new byte[32])));
+    var response = open(session.accessKeyId(), session.secret(), "/watched", ALL, token);
+    assertThat(response.statusCode()).isEqualTo(200);
+    return response.body();
+  }
+
+  @Test
+  @Tag("gate")
+  void a_watch_ends_at_the_first_check_after_its_session_has_expired() throws Exception {
+    var valid = linesOfSession(3600);
+
+    // The first line, the one after ten idle seconds, and the last position.
+    assertThat(linesOfSession(10).limit(4).count()).isLessThan(4);
+
+    http.put("/watched/later", "");
+    assertThat(valid.anyMatch(line -> line.contains("watched/later"))).isTrue();
   }
 
   @Test

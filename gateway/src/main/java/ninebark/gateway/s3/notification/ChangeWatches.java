@@ -8,8 +8,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import ninebark.gateway.access.principal.Principal;
+import ninebark.gateway.access.sigv4.AccessKeys;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.document.NotificationDocument.Rule;
+import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response.Body;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -38,11 +43,13 @@ public final class ChangeWatches implements AutoCloseable {
   private static final long MAX_NANOS = Duration.ofHours(1).toNanos();
 
   private final Index index;
+  private final AccessKeys keys;
   private final FairShares watches = new FairShares(MAX_WATCHES_PER_ACCOUNT);
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  public ChangeWatches(Index index) {
+  public ChangeWatches(Index index, AccessKeys keys) {
     this.index = index;
+    this.keys = keys;
   }
 
   /**
@@ -97,7 +104,8 @@ public final class ChangeWatches implements AutoCloseable {
    *
    * @param after the position of an earlier line, after which the changes continue
    */
-  public Body.Live open(Bucket bucket, Rule rule, Optional<String> after) throws IOException {
+  public Body.Live open(S3Request request, Rule rule, Optional<String> after) throws IOException {
+    var bucket = request.bucket();
     var start = after.map(Position::parse);
     if (!(index.submit(new Command.WatchChanges(bucket.id()))
         instanceof Reply.ChangeBucket.Changed(var watched))) {
@@ -112,13 +120,31 @@ public final class ChangeWatches implements AutoCloseable {
     return new Body.Live(
         out -> {
           try {
-            new Watch(watched, rule, out, ChangePosition.end(feeds)).run(feeds, start);
+            new Watch(watched, rule, out, ChangePosition.end(feeds))
+                .run(feeds, start, () -> hasExpired(request));
           } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the server is stopping");
           }
         },
         () -> watches.release(account, 1));
+  }
+
+  /** Returns true if the session or the access key of a request no longer works. */
+  private boolean hasExpired(S3Request request) {
+    if (!(request.principal() instanceof Principal.Authenticated sender)) {
+      return false;
+    }
+    var token =
+        request
+            .headers()
+            .first("x-amz-security-token")
+            .or(() -> request.query().first("X-Amz-Security-Token"));
+    try {
+      return keys.find(sender.accessKeyId(), token).isEmpty();
+    } catch (S3Exception refused) {
+      return true;
+    }
   }
 
   /** Ends all responses. Their clients continue at another gateway. */
@@ -142,7 +168,7 @@ public final class ChangeWatches implements AutoCloseable {
       this.position = position;
     }
 
-    void run(List<ChangeFeed> feeds, Optional<Position> start)
+    void run(List<ChangeFeed> feeds, Optional<Position> start, BooleanSupplier hasExpired)
         throws IOException, InterruptedException {
       if (start.isPresent()) {
         var known = start.get().changes().in(feeds);
@@ -169,7 +195,8 @@ public final class ChangeWatches implements AutoCloseable {
         if (System.nanoTime() - checkedNanos > IDLE_NANOS) {
           checkedNanos = System.nanoTime();
           var state = state();
-          if (state.identityEpoch() != identityEpoch
+          if (hasExpired.getAsBoolean()
+              || state.identityEpoch() != identityEpoch
               || !state.bucket().map(now -> now.epoch() == bucket.epoch()).orElse(false)) {
             // The client goes on from here, if it is still allowed to.
             idle();

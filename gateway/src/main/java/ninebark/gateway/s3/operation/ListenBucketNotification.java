@@ -30,6 +30,6 @@ record ListenBucketNotification(Backend backend) implements Operation {
     return new S3Response(
         200,
         Headers.builder().add("content-type", "application/x-ndjson").build(),
-        backend.watches().open(request.bucket(), rule, query.first("after")));
+        backend.watches().open(request, rule, query.first("after")));
   }
 }
