@@ -13,6 +13,7 @@ import java.util.function.Supplier;
  */
 public final class Destination implements AutoCloseable {
   private final DestinationConfig config;
+  private final Optional<String> fault;
   private final int maxRecords;
   private final int batchCount;
 
@@ -28,13 +29,26 @@ public final class Destination implements AutoCloseable {
   private long refusedNanos = System.nanoTime();
 
   public Destination(DestinationConfig config) {
+    this(config, Optional.empty());
+  }
+
+  /**
+   * @param fault the reason why the declaration is refused. Each message then fails with this
+   *     reason, and no connection is opened
+   */
+  Destination(DestinationConfig config, Optional<String> fault) {
     this.config = config;
+    this.fault = fault;
     maxRecords = config.maxRecords();
     batchCount = Math.max(maxRecords, config.kind().batchCount());
   }
 
   public DestinationConfig config() {
     return config;
+  }
+
+  Optional<String> fault() {
+    return fault;
   }
 
   /**
@@ -121,6 +135,9 @@ public final class Destination implements AutoCloseable {
     try {
       if (isClosed) {
         throw new IOException("the server is stopping");
+      }
+      if (fault.isPresent()) {
+        throw new IOException(fault.get());
       }
       if (client.isPresent() && client.get().isOpen()) {
         return client.get();

@@ -9,7 +9,9 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ninebark.gateway.access.StoredDestinations;
+import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The destinations that the operator has declared, in the configuration or by a command. Nothing
@@ -37,6 +39,26 @@ public final class Destinations implements AutoCloseable {
    * @param isStored true if a command declared it, which can remove it too
    */
   public record Declared(String arn, DestinationConfig config, boolean isStored) {}
+
+  /**
+   * A declaration as this release reads it.
+   *
+   * @param fault the reason why its properties are refused; the configuration then has none
+   */
+  private record Declaration(DestinationConfig config, Optional<String> fault) {
+    /** An earlier release may have stored properties that are no longer allowed. */
+    static Declaration parse(String text) {
+      try {
+        return new Declaration(JSON.readValue(text, DestinationConfig.class), Optional.empty());
+      } catch (ValueInstantiationException refused) {
+        var fields = JSON.readValue(text, ObjectNode.class);
+        fields.putObject("properties");
+        return new Declaration(
+            JSON.treeToValue(fields, DestinationConfig.class),
+            Optional.of(refused.getCause().getMessage() + "; add the destination again"));
+      }
+    }
+  }
 
   /**
    * @param configured those of the configuration, by name
@@ -68,18 +90,16 @@ public final class Destinations implements AutoCloseable {
     var all = new ArrayList<Declared>();
     for (var each : declarations().entrySet()) {
       var name = each.getKey();
-      all.add(
-          new Declared(arn(name, each.getValue()), each.getValue(), !configured.containsKey(name)));
+      var config = each.getValue().config();
+      all.add(new Declared(arn(name, config), config, !configured.containsKey(name)));
     }
     return all;
   }
 
-  private Map<String, DestinationConfig> declarations() throws IOException {
-    var all = new TreeMap<String, DestinationConfig>();
-    stored
-        .destinations()
-        .forEach((name, text) -> all.put(name, JSON.readValue(text, DestinationConfig.class)));
-    all.putAll(configured);
+  private Map<String, Declaration> declarations() throws IOException {
+    var all = new TreeMap<String, Declaration>();
+    stored.destinations().forEach((name, text) -> all.put(name, Declaration.parse(text)));
+    configured.forEach((name, config) -> all.put(name, new Declaration(config, Optional.empty())));
     return all;
   }
 
@@ -95,19 +115,19 @@ public final class Destinations implements AutoCloseable {
       return Optional.empty();
     }
     var name = parts.group("name");
-    var config = Optional.ofNullable(declarations().get(name));
-    return config
-        .filter(found -> found.kind().label().equals(parts.group("kind")))
+    return Optional.ofNullable(declarations().get(name))
+        .filter(found -> found.config().kind().label().equals(parts.group("kind")))
         .map(found -> open(name, found));
   }
 
-  private synchronized Destination open(String name, DestinationConfig config) {
+  private synchronized Destination open(String name, Declaration declared) {
     var before = Optional.ofNullable(open.get(name));
-    if (before.isPresent() && before.get().config().equals(config)) {
+    if (before.isPresent()
+        && declared.equals(new Declaration(before.get().config(), before.get().fault()))) {
       return before.get();
     }
     before.ifPresent(Destination::close);
-    var opened = new Destination(config);
+    var opened = new Destination(declared.config(), declared.fault());
     if (isClosed) {
       opened.close();
     }
