@@ -152,6 +152,7 @@ class ModuleDependenciesTest {
             entry("TraceExport", "LoggedExporter"),
             entry("AmqpQueue", "DestinationKind"),
             entry("KafkaTopic", "DestinationKind"),
+            entry("LimitedKafkaProducer", "DestinationKind"),
             entry("MqttTopic", "DestinationKind"),
             entry("NatsSubject", "DestinationKind"),
             entry("RedisStream", "DestinationKind"));

@@ -4,11 +4,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * A Kafka topic. The key of a record is that of the object, so the changes of an object are in one
@@ -28,12 +25,12 @@ final class KafkaTopic implements DestinationClient {
   private final String topic;
   private final Producer<String, byte[]> producer;
 
-  KafkaTopic(DestinationConfig config) {
+  KafkaTopic(DestinationConfig config) throws Exception {
     topic = config.place();
     var settings = new HashMap<>(DEFAULTS);
     settings.put("bootstrap.servers", String.join(",", config.servers()));
     settings.putAll(config.properties());
-    producer = new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
+    producer = LimitedKafkaProducer.open(settings);
   }
 
   @Override

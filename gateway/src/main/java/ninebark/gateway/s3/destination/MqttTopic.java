@@ -1,11 +1,16 @@
 package ninebark.gateway.s3.destination;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttAsyncClient;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
 import org.eclipse.paho.client.mqttv3.MqttException;
+import org.eclipse.paho.client.mqttv3.internal.NetworkModule;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
 /** A topic of a server that speaks MQTT 3.1.1. Each message is acknowledged (QoS 1). */
@@ -36,7 +41,15 @@ final class MqttTopic implements DestinationClient {
         new MqttAsyncClient(
             (isEncrypted ? "ssl://" : "tcp://") + server.getAuthority(),
             MqttAsyncClient.generateClientId(),
-            new MemoryPersistence());
+            new MemoryPersistence()) {
+          @Override
+          protected NetworkModule[] createNetworkModules(String address, MqttConnectOptions given)
+              throws MqttException {
+            return Arrays.stream(super.createNetworkModules(address, given))
+                .map(LimitedNetwork::new)
+                .toArray(NetworkModule[]::new);
+          }
+        };
     try {
       client.connect(options).waitForCompletion(TIMEOUT_SECONDS * 1_000L);
     } catch (MqttException refused) {
@@ -76,6 +89,34 @@ final class MqttTopic implements DestinationClient {
       client.close(true);
     } catch (MqttException _) {
       // The connection was lost before.
+    }
+  }
+
+  /** The library's connection, with a limit. The library asks once for each stream. */
+  private record LimitedNetwork(NetworkModule network) implements NetworkModule {
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return new ResponseLimit.Mqtt().guard(network.getInputStream());
+    }
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return network.getOutputStream();
+    }
+
+    @Override
+    public void start() throws IOException, MqttException {
+      network.start();
+    }
+
+    @Override
+    public void stop() throws IOException {
+      network.stop();
+    }
+
+    @Override
+    public String getServerURI() {
+      return network.getServerURI();
     }
   }
 }

@@ -6,6 +6,7 @@ import io.nats.client.JetStream;
 import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.PublishOptions;
+import io.nats.client.impl.SocketDataPortWithWriteTimeout;
 import io.nats.client.support.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,6 +34,7 @@ final class NatsSubject implements DestinationClient {
     var options = new Options.Builder().servers(servers).connectionTimeout(TIMEOUT).noReconnect();
     // Failures are reported by the method that sends. Otherwise the library prints them, too.
     options.errorListener(new ErrorListener() {});
+    options.dataPortType(LimitedPort.class.getName());
     if (config.scheme().equals("tls")) {
       options.sslContext(config.tls());
     }
@@ -95,6 +97,18 @@ final class NatsSubject implements DestinationClient {
       connection.close();
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /** The library's default connection, with a limit. Public, because the library creates it. */
+  public static final class LimitedPort extends SocketDataPortWithWriteTimeout {
+    private final ResponseLimit limit = new ResponseLimit.Nats();
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int count = super.read(bytes, offset, length);
+      limit.check(bytes, offset, count);
+      return count;
     }
   }
 }

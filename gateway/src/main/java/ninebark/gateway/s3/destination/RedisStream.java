@@ -1,15 +1,24 @@
 package ninebark.gateway.s3.destination;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import redis.clients.jedis.ConnectionFactory;
+import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.DefaultJedisSocketFactory;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.Response;
+import redis.clients.jedis.providers.PooledConnectionProvider;
 
 /**
  * A stream of Redis or Valkey. Each entry has the fields {@code id}, {@code key}, {@code event}.
@@ -35,10 +44,22 @@ final class RedisStream implements DestinationClient {
     if (config.scheme().equals("rediss")) {
       settings.ssl(true).sslSocketFactory(config.tls().getSocketFactory());
     }
+    var address = new HostAndPort(server.getHost(), server.getPort());
+    var clientConfig = settings.build();
+    var sockets =
+        new DefaultJedisSocketFactory(address, clientConfig) {
+          @Override
+          public Socket createSocket() {
+            return new LimitedSocket(super.createSocket());
+          }
+        };
     client =
         RedisClient.builder()
-            .hostAndPort(new HostAndPort(server.getHost(), server.getPort()))
-            .clientConfig(settings.build())
+            .hostAndPort(address)
+            .clientConfig(clientConfig)
+            .connectionProvider(
+                new PooledConnectionProvider(
+                    new ConnectionFactory(sockets, clientConfig), new ConnectionPoolConfig()))
             .build();
   }
 
@@ -74,5 +95,75 @@ final class RedisStream implements DestinationClient {
   @Override
   public void close() {
     client.close();
+  }
+
+  /** A connected socket with a limit. It has the methods that Jedis calls. */
+  private static final class LimitedSocket extends Socket {
+    private final Socket socket;
+    private final ResponseLimit limit = new ResponseLimit.Redis();
+
+    LimitedSocket(Socket socket) {
+      this.socket = socket;
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return limit.guard(socket.getInputStream());
+    }
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return socket.getOutputStream();
+    }
+
+    @Override
+    public int getSoTimeout() throws SocketException {
+      return socket.getSoTimeout();
+    }
+
+    @Override
+    public void setSoTimeout(int millis) throws SocketException {
+      socket.setSoTimeout(millis);
+    }
+
+    @Override
+    public SocketAddress getRemoteSocketAddress() {
+      return socket.getRemoteSocketAddress();
+    }
+
+    @Override
+    public SocketAddress getLocalSocketAddress() {
+      return socket.getLocalSocketAddress();
+    }
+
+    @Override
+    public boolean isBound() {
+      return socket.isBound();
+    }
+
+    @Override
+    public boolean isConnected() {
+      return socket.isConnected();
+    }
+
+    @Override
+    public boolean isClosed() {
+      return socket.isClosed();
+    }
+
+    @Override
+    public boolean isInputShutdown() {
+      return socket.isInputShutdown();
+    }
+
+    @Override
+    public boolean isOutputShutdown() {
+      return socket.isOutputShutdown();
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
   }
 }
