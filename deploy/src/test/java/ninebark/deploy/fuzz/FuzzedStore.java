@@ -123,7 +123,8 @@ final class FuzzedStore implements AutoCloseable {
   }
 
   Session session(BucketKind kind) {
-    return new Session("fuzz-" + sessionCount++, kind);
+    // Requests append digits to the name.
+    return new Session("fuzz-%d-x".formatted(sessionCount++), kind);
   }
 
   /** Requests with a bucket and identities of their own, which are created when first named. */
