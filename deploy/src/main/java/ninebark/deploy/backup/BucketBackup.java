@@ -9,7 +9,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import ninebark.deploy.migrate.ObjectUpload;
@@ -41,6 +40,8 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,7 +66,7 @@ public final class BucketBackup implements Consumer {
   private final Backup form;
   private final boolean hasVersions;
   private final CopyProgress.Count count;
-  private final Semaphore memory;
+  private final FairSemaphore memory;
   private final Throttle throttle;
   private final ComparisonSteps steps;
   private final FailedCopies failed;
@@ -91,7 +92,7 @@ public final class BucketBackup implements Consumer {
       Backup form,
       boolean hasVersions,
       CopyProgress.Count count,
-      Semaphore memory,
+      FairSemaphore memory,
       Throttle throttle,
       ComparisonSteps steps) {
     this.index = index;
@@ -381,7 +382,7 @@ public final class BucketBackup implements Consumer {
         .flatMap(Rule::storageClass)
         .ifPresent(name -> storageClass.add("x-amz-storage-class", name));
     var more = storageClass.build().and(kmsKeys.apply(info));
-    memory.acquire(VersionCopier.COPY_KIB);
+    memory.acquire(new ClientId(bucket.owner().value(), ""), VersionCopier.COPY_KIB);
     try {
       if (version.bytes() <= VersionCopier.MAX_BUFFERED_BYTES) {
         var object = read("GET", version, BodyHandlers.ofByteArray());

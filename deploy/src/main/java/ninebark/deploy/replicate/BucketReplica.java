@@ -8,7 +8,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,7 +54,9 @@ import ninebark.metadata.Requester;
 import ninebark.metadata.Retention;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.ClientId;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -119,7 +120,7 @@ final class BucketReplica implements Consumer {
   private final DataCipher cipher;
   private final CopyProgress.Count count;
   private final int parallelCount;
-  private final Semaphore memory;
+  private final FairSemaphore memory;
   private final Throttle throttle;
   private final ComparisonSteps steps;
   private final Refusals refusals;
@@ -146,7 +147,7 @@ final class BucketReplica implements Consumer {
       DataCipher cipher,
       CopyProgress.Count count,
       int parallelCount,
-      Semaphore memory,
+      FairSemaphore memory,
       Throttle throttle,
       ComparisonSteps steps) {
     this.index = index;
@@ -270,7 +271,7 @@ final class BucketReplica implements Consumer {
     var archived = new ArrayList<VersionName>();
     var others = new ArrayList<VersionName>();
     int copied = 0;
-    memory.acquire(ARCHIVE_KIB);
+    memory.acquire(new ClientId(bucket.owner().value(), ""), ARCHIVE_KIB);
     try {
       var found = index.query(new Query.ReadVersions(bucket.id(), versions));
       for (int i = 0; i < versions.size(); i++) {
@@ -672,7 +673,7 @@ final class BucketReplica implements Consumer {
   /** Copies a version as soon as there is memory for it. */
   private void copyWithin(ListedVersion version, Headers more)
       throws IOException, InterruptedException {
-    memory.acquire(VersionCopier.COPY_KIB);
+    memory.acquire(new ClientId(bucket.owner().value(), ""), VersionCopier.COPY_KIB);
     try {
       copier.copy(source, version, more);
     } finally {

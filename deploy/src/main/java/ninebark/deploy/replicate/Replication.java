@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import ninebark.deploy.backup.BackupFolder;
 import ninebark.deploy.backup.BucketBackup;
@@ -42,6 +41,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.background.ClientTraffic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,7 +93,7 @@ public final class Replication implements Consumers {
   private final Map<String, Throttle> throttles = new ConcurrentHashMap<>();
 
   /** By place, so that one that does not respond delays no other. */
-  private final Map<String, Semaphore> memory = new ConcurrentHashMap<>();
+  private final Map<String, FairSemaphore> memory = new ConcurrentHashMap<>();
 
   private final SettingsBackup settings;
   private final CopiedSettings copiedSettings;
@@ -288,7 +288,7 @@ public final class Replication implements Consumers {
     try {
       var connection = connect(target);
       var owner = own.actingFor(bucket.owner());
-      var buffers = memory.computeIfAbsent(target.place(), _ -> new Semaphore(MEMORY_KIB, true));
+      var buffers = memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB));
       var consumer =
           switch (target.form()) {
             case Form.Replica() ->

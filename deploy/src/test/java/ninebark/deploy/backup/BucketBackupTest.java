@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
 import ninebark.deploy.credentials.ClientKey;
 import ninebark.deploy.migrate.Throttle;
 import ninebark.deploy.s3.S3Client;
@@ -29,6 +28,7 @@ import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.FairSemaphore;
 import org.junit.jupiter.api.Test;
 
 class BucketBackupTest {
@@ -91,7 +91,7 @@ class BucketBackupTest {
               form,
               false,
               new CopyProgress(Instant.EPOCH, List::of).of(bucket.id(), "any"),
-              new Semaphore(1 << 20),
+              new FairSemaphore(1 << 20),
               new Throttle(0),
               steps);
       for (int step = 0; step < 4; step++) {

@@ -19,7 +19,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.deploy.credentials.ClientKey;
@@ -50,6 +49,7 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -316,7 +316,7 @@ class BucketReplicaTest {
               new DataCipher(new byte[32]),
               count,
               1,
-              new Semaphore(1 << 20),
+              new FairSemaphore(1 << 20),
               new Throttle(0),
               steps);
       test.accept(replica);

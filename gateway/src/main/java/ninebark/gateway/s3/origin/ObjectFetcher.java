@@ -10,7 +10,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import ninebark.gateway.http.error.S3Error;
@@ -33,6 +32,8 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.rows.RecoveryRecordFormat;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.FairShares;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,10 @@ public final class ObjectFetcher implements AutoCloseable {
   /** Objects up to this size are copied before the first response, which saves a request. */
   private static final long SMALL_BYTES = 4 << 20;
 
-  /** The most larger objects that are copied at one time, while clients read from the origin. */
+  /**
+   * The most larger objects of one account that are copied at one time, while clients read from the
+   * origin.
+   */
   private static final int MAX_LARGE = 8;
 
   /** The longest time that a request waits for a copy. */
@@ -55,7 +59,7 @@ public final class ObjectFetcher implements AutoCloseable {
   private final Backend backend;
   private final Origins origins;
   private final Map<Name, FutureTask<Boolean>> running = new ConcurrentHashMap<>();
-  private final Semaphore large = new Semaphore(MAX_LARGE);
+  private final FairShares large = new FairShares(MAX_LARGE);
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   private record Name(BucketId bucket, ObjectKey key) {}
@@ -80,6 +84,7 @@ public final class ObjectFetcher implements AutoCloseable {
       return Optional.empty();
     }
     var info = found.get();
+    var account = ClientId.current().account();
     if (info.length() <= SMALL_BYTES) {
       try {
         fetch(bucket, key);
@@ -88,8 +93,8 @@ public final class ObjectFetcher implements AutoCloseable {
         // For example because of a quota, which must not prevent reading.
         LOG.debug("{}: is read from the origin", key, notStored);
       }
-    } else if (info.length() <= backend.limits().maxPutBytes() && large.tryAcquire()) {
-      var _ = start(new Name(bucket, key), large::release);
+    } else if (info.length() <= backend.limits().maxPutBytes() && large.tryTake(account, 1)) {
+      var _ = start(new Name(bucket, key), () -> large.release(account, 1));
     }
     var client = origins.client(bucket);
     return client.map(
