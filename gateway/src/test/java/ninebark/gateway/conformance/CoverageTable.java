@@ -21,6 +21,7 @@ import ninebark.gateway.access.AccountSettings;
 import ninebark.gateway.access.PrincipalNames;
 import ninebark.gateway.access.StoredDestinations;
 import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.access.sigv4.AccessKeys;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
@@ -76,7 +77,7 @@ final class CoverageTable {
                 (bucket, version) -> {},
                 new BucketLogs(_ -> {}, new RefusedDeliveries(InstantSource.system())),
                 new Destinations(Map.of(), unused(StoredDestinations.class)),
-                new ChangeWatches(index),
+                new ChangeWatches(index, unused(AccessKeys.class)),
                 new ReplicationTargets(index, new SecretBox(new byte[32]), arn -> arn),
                 unused(Counter.class),
                 Limits.DEFAULT,
