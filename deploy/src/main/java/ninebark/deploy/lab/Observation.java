@@ -58,7 +58,8 @@ record Observation(List<Drive> drives, List<Shard> shards) {
         changes.add(
             "detected: %s is %s".formatted(drive.name, drive.isOnline ? "online" : "offline"));
       }
-      if (drive.damageCount > was.damageCount) {
+      // A drive that returns reports its earlier damage again.
+      if (was.isOnline && drive.damageCount > was.damageCount) {
         changes.add("detected: a wrong checksum on " + drive.name);
       }
       if (drive.isGivenUp && !was.isGivenUp) {
