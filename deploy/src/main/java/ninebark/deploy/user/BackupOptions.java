@@ -64,12 +64,14 @@ final class BackupOptions {
   /**
    * Restores the backup.
    *
+   * @param data folder of the local server whose root key is used without {@code --key}
    * @param environment the variables that may contain the access key
    * @param bucket the only one to restore; empty for all, with the users
    * @param report receives lines for people
    */
   int restore(
       S3Client to,
+      Optional<Path> data,
       Map<String, String> environment,
       Optional<String> bucket,
       Consumer<String> report)
@@ -80,7 +82,7 @@ final class BackupOptions {
     }
     var access = AwsKeys.require(environment, profile, "the backup", "--from-profile");
     try (var store = new S3Client(address.endpoint(), access, Optional.empty())) {
-      var folder = new BackupFolder(store, address.bucket(), address.folder(), cipher());
+      var folder = new BackupFolder(store, address.bucket(), address.folder(), cipher(data));
       var backup = new BackupRestore(folder, to);
       var all = backup.buckets();
       if (all.isEmpty()) {
@@ -154,12 +156,12 @@ final class BackupOptions {
     }
   }
 
-  private Optional<DataCipher> cipher() throws IOException {
+  private Optional<DataCipher> cipher(Optional<Path> data) throws IOException {
     if (key.isPresent()) {
       return Optional.of(
           new DataCipher(new RootKey(Map.of(), key.get(), Optional.empty()).require(() -> {})));
     }
-    var server = LocalServer.find(Optional.empty(), System.getenv());
+    var server = LocalServer.find(data, System.getenv());
     if (server.isEmpty()) {
       return Optional.empty();
     }

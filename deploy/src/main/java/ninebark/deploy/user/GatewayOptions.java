@@ -92,4 +92,9 @@ final class GatewayOptions {
   ClientKey key() throws IOException {
     return server().key();
   }
+
+  /** Returns the value of {@code --data}. */
+  Optional<Path> data() {
+    return data;
+  }
 }

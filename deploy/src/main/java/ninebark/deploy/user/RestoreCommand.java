@@ -167,7 +167,7 @@ public final class RestoreCommand implements Callable<Integer> {
             .filter(text -> !text.isEmpty())
             .map(text -> text.substring(SCHEME.length()).replace("/", ""));
     try (var store = gateway.storeBesides(environment)) {
-      return backup.restore(store, environment, bucket, this::report);
+      return backup.restore(store, gateway.data(), environment, bucket, this::report);
     }
   }
 
