@@ -2,7 +2,7 @@ package ninebark.deploy.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,7 +89,7 @@ class RootKeyTest {
 
   @Test
   void the_server_can_read_that_root_has_made_a_copy() throws Exception {
-    assumeThat(System.getProperty("user.name")).isEqualTo("root");
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
     obtain();
     var users = file.getFileSystem().getUserPrincipalLookupService();
     var server = users.lookupPrincipalByName("daemon");

@@ -2,7 +2,7 @@ package ninebark.deploy.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ class DiskFoldersTest {
 
   @Test
   void root_leaves_no_files_in_the_store_of_another_user() throws Exception {
-    assumeThat(System.getProperty("user.name")).isEqualTo("root");
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
     var data = folder.resolve("data");
     DataFolder.open(data).close();
     DataFolder.open(data).close();
@@ -42,7 +42,7 @@ class DiskFoldersTest {
 
   @Test
   void new_disks_of_another_user_are_named_together() throws Exception {
-    assumeThat(System.getProperty("user.name")).isNotEqualTo("root");
+    assumeTrue(!System.getProperty("user.name").equals("root"), "needs another user than root");
     var disks = new StringBuilder("disks:\n");
     for (int i = 0; i < 4; i++) {
       var disk = Files.createDirectory(folder.resolve("d" + i));

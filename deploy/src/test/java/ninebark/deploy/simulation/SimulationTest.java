@@ -98,7 +98,7 @@ class SimulationTest {
                 // The number of event loops depends on it.
                 "-XX:ActiveProcessorCount=2",
                 // The optimizing compiler pays off after minutes.
-                Long.getLong(LONG_RUN) == null
+                Long.getLong(LONG_RUN) == null && !Boolean.getBoolean("ninebark.soak")
                     ? "-XX:TieredStopAtLevel=1"
                     : "-XX:+TieredCompilation",
                 "-XX:+UseSerialGC",
