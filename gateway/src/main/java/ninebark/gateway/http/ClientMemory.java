@@ -35,7 +35,11 @@ import java.util.concurrent.locks.ReentrantLock;
  * its limit a little.
  */
 public final class ClientMemory {
-  /** A connection is not evicted earlier than this after the start of its request. */
+  /**
+   * A connection is not evicted earlier than this after the start of its request, except for the
+   * sake of another account. Bytes that have arrived count beyond any limit, so many new uploads of
+   * one account can fill the whole budget.
+   */
   private static final long MINIMUM_AGE_NANOS = 500_000_000;
 
   /** After a search that found no connection to evict, the next search waits this long. */
@@ -326,7 +330,9 @@ public final class ClientMemory {
       evictionLock.lock();
       try {
         var budget = client.budget;
-        if (System.nanoTime() - budget.failedSearchNanos < FAILED_SEARCH_PAUSE_NANOS) {
+        // The failed searches of a greedy account say nothing about those of others.
+        if (!isCrowdedOut()
+            && System.nanoTime() - budget.failedSearchNanos < FAILED_SEARCH_PAUSE_NANOS) {
           return;
         }
         var slowest = slowest(bytes);
@@ -338,6 +344,11 @@ public final class ClientMemory {
       } finally {
         evictionLock.unlock();
       }
+    }
+
+    /** Returns true for a user whose account holds less than the other accounts together. */
+    private boolean isCrowdedOut() {
+      return client.budget == users && 2 * client.account.reserved.get() < users.reserved.get();
     }
 
     /**
@@ -353,12 +364,14 @@ public final class ClientMemory {
         if (other.reserved.get() < own) {
           continue;
         }
+        boolean isGreedy =
+            isCrowdedOut() && other.account != client.account && !other.mayReserve(0);
         for (var each : other.reservations) {
-          long age = now - each.startedNanos;
+          long age = Math.max(1, now - each.startedNanos);
           if (each != this
               && each.waitingForClient
               && each.reserved > 0
-              && age > MINIMUM_AGE_NANOS) {
+              && (isGreedy || age > MINIMUM_AGE_NANOS)) {
             candidates.add(new Candidate(each, (double) each.transferredBytes / age));
           }
         }

@@ -54,6 +54,20 @@ class ClientMemoryTest {
   }
 
   @Test
+  void new_uploads_that_fill_the_budget_give_way_to_another_account_at_once() throws Exception {
+    for (int i = 0; i < 100; i++) {
+      var upload = connect("10.0.0." + i);
+      upload.chargeToUser("greedy", "user");
+      upload.reserve(30_000);
+      upload.setWaitingForClient(true);
+    }
+    var other = connect("10.0.1.1");
+    other.chargeToUser("other account", "web");
+    assertThat(other.tryReserve(30_000)).isTrue();
+    assertThat(evicted).isNotEmpty();
+  }
+
+  @Test
   void bytes_that_arrive_while_a_client_authenticates_are_released_completely() throws Exception {
     for (int i = 0; i < 200; i++) {
       var connection = connect("10.0.0." + i);
