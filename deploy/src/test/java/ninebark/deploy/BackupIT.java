@@ -270,13 +270,14 @@ class BackupIT {
       assertThat(replicate("start", "--to", to, "--buckets", BUCKET)).startsWith("0 ");
       put(s3, "rolled back", "good");
       put(s3, "rolled back", "bad");
-      put(s3, "late", "first");
       put(s3, "deleted", "text");
       s3.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
       awaitCopied(1);
       link.cut();
       var bad = s3.headObject(r -> r.bucket(BUCKET).key("rolled back")).versionId();
       deleteVersion(s3, "rolled back", bad);
+      // The deletion waits behind this version, until later ones exist.
+      put(s3, "late", "first");
       s3.deleteObject(r -> r.bucket(BUCKET).key("late"));
       put(s3, "late", "second");
       put(s3, "late", "third");
