@@ -35,11 +35,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * its limit a little.
  */
 public final class ClientMemory {
-  /**
-   * A connection is not evicted earlier than this after the start of its request, except for the
-   * sake of another account. Bytes that have arrived count beyond any limit, so many new uploads of
-   * one account can fill the whole budget.
-   */
+  /** A connection is not evicted earlier than this after the start of its request. */
   private static final long MINIMUM_AGE_NANOS = 500_000_000;
 
   /** After a search that found no connection to evict, the next search waits this long. */
@@ -184,7 +180,14 @@ public final class ClientMemory {
     }
 
     boolean mayReserve(long bytes) {
-      long free = budget.limit - budget.reserved.get() - bytes;
+      return mayReserve(bytes, 0);
+    }
+
+    /**
+     * @param ignoredBytes reserved memory that counts as free
+     */
+    boolean mayReserve(long bytes, long ignoredBytes) {
+      long free = budget.limit - budget.reserved.get() + ignoredBytes - bytes;
       return reserved.get() + bytes <= MAX_MULTIPLE_OF_FREE * free
           && account.reserved.get() + bytes <= MAX_ACCOUNT_MULTIPLE_OF_FREE * free;
     }
@@ -278,12 +281,28 @@ public final class ClientMemory {
     boolean tryReserve(long bytes) {
       if (!client.mayReserve(bytes)) {
         evictSlowest(bytes);
-        if (!client.mayReserve(bytes)) {
+        if (!client.mayReserve(bytes, excessOfOtherAccounts())) {
           return false;
         }
       }
       reserve(bytes);
       return true;
+    }
+
+    /**
+     * Returns what other accounts hold beyond three quarters of the budget. Bytes that have arrived
+     * count beyond any limit, and uploads that wait for a stripe buffer cannot be evicted. That
+     * excess must refuse only the requests of its own account.
+     */
+    private long excessOfOtherAccounts() {
+      var own = client;
+      long share = users.limit - users.limit / (MAX_MULTIPLE_OF_FREE + 1);
+      return own.budget != users
+          ? 0
+          : users.accounts.values().stream()
+              .filter(other -> other != own.account)
+              .mapToLong(other -> Math.max(0, other.reserved.get() - share))
+              .sum();
     }
 
     /** Reserves memory even beyond the limit, but then evicts slow connections. */
@@ -330,9 +349,7 @@ public final class ClientMemory {
       evictionLock.lock();
       try {
         var budget = client.budget;
-        // The failed searches of a greedy account say nothing about those of others.
-        if (!isCrowdedOut()
-            && System.nanoTime() - budget.failedSearchNanos < FAILED_SEARCH_PAUSE_NANOS) {
+        if (System.nanoTime() - budget.failedSearchNanos < FAILED_SEARCH_PAUSE_NANOS) {
           return;
         }
         var slowest = slowest(bytes);
@@ -344,11 +361,6 @@ public final class ClientMemory {
       } finally {
         evictionLock.unlock();
       }
-    }
-
-    /** Returns true for a user whose account holds less than the other accounts together. */
-    private boolean isCrowdedOut() {
-      return client.budget == users && 2 * client.account.reserved.get() < users.reserved.get();
     }
 
     /**
@@ -364,14 +376,12 @@ public final class ClientMemory {
         if (other.reserved.get() < own) {
           continue;
         }
-        boolean isGreedy =
-            isCrowdedOut() && other.account != client.account && !other.mayReserve(0);
         for (var each : other.reservations) {
-          long age = Math.max(1, now - each.startedNanos);
+          long age = now - each.startedNanos;
           if (each != this
               && each.waitingForClient
               && each.reserved > 0
-              && (isGreedy || age > MINIMUM_AGE_NANOS)) {
+              && age > MINIMUM_AGE_NANOS) {
             candidates.add(new Candidate(each, (double) each.transferredBytes / age));
           }
         }

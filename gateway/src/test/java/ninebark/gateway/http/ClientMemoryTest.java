@@ -54,17 +54,18 @@ class ClientMemoryTest {
   }
 
   @Test
-  void new_uploads_that_fill_the_budget_give_way_to_another_account_at_once() throws Exception {
+  void uploads_that_exceed_the_budget_refuse_only_requests_of_their_own_account() throws Exception {
     for (int i = 0; i < 100; i++) {
       var upload = connect("10.0.0." + i);
       upload.chargeToUser("greedy", "user");
-      upload.reserve(30_000);
-      upload.setWaitingForClient(true);
+      upload.reserve(60_000);
     }
     var other = connect("10.0.1.1");
     other.chargeToUser("other account", "web");
     assertThat(other.tryReserve(30_000)).isTrue();
-    assertThat(evicted).isNotEmpty();
+    var own = connect("10.0.1.2");
+    own.chargeToUser("greedy", "another user");
+    assertThat(own.tryReserve(30_000)).isFalse();
   }
 
   @Test
