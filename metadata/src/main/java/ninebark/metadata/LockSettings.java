@@ -18,7 +18,7 @@ public record LockSettings(Optional<DefaultRetention> defaultRetention) {
     default int days() {
       return switch (this) {
         case Days(int count) -> count;
-        case Years(int count) -> count * 365;
+        case Years(int count) -> Math.clamp(count * 365L, 0, Integer.MAX_VALUE);
       };
     }
   }

@@ -41,6 +41,15 @@ public record SharedSettings(Index index, Destinations destinations) {
       Set.of(DocumentName.REPLICATION.kind(), LoggingDocument.KIND.name().kind());
 
   private static final String NONE = "-";
+
+  /** The valid texts of the settings that are no documents. */
+  private static final Map<String, Pattern> FORMS =
+      Map.of(
+          SettingTimes.QUOTA,
+          Pattern.compile("(-|\\d{1,18}) (-|\\d{1,18})"),
+          SettingTimes.LOCK,
+          Pattern.compile("-|(GOVERNANCE|COMPLIANCE) (days [1-9]\\d{0,4}|years [1-9]\\d{0,2})"));
+
   private static final Pattern KIND = Pattern.compile("[A-Za-z-]+");
 
   /**
@@ -217,6 +226,11 @@ public record SharedSettings(Index index, Destinations destinations) {
       throws IOException {
     if (!KIND.matcher(kind).matches() || SettingTimes.kindOf(DocumentName.of(kind)).isEmpty()) {
       return Optional.of("it is no setting of a bucket");
+    }
+    if (text.isPresent()
+        && FORMS.containsKey(kind)
+        && !FORMS.get(kind).matcher(text.get()).matches()) {
+      return Optional.of("its value is malformed or out of range");
     }
     // Lifecycle rules would delete versions without a code.
     boolean endsMfaDelete =
