@@ -140,6 +140,7 @@ class AbuseIT {
   }
 
   @Test
+  @Tag("soak")
   void no_kind_of_abuse_blocks_other_clients() throws Exception {
     measure(PERIOD.multipliedBy(3));
     for (var kind : kinds()) {
