@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each store is one job whose name begins with "ninebark", see METRICS.md.
+# Alert rules for Prometheus. Each store is one job whose name begins with "ninebark", see deploy/docs/operations/METRICS.md.
 # The description of an alert says what it means, and what to do first. 'ninebark status' names the cause of most.
 groups:
   - name: ninebark

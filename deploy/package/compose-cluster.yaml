@@ -1,5 +1,5 @@
 # A cluster of Ninebark in four AZs: 4 storage nodes, and 3 gateways that also hold the index. All of them run on this
-# machine, so this shows how a cluster behaves, but does not survive the machine. For several machines, see CLUSTER.md.
+# machine, so this shows how a cluster behaves, but does not survive the machine. For several machines, see deploy/docs/operations/CLUSTER.md.
 # Load the image first: docker load -i ninebark-@VERSION@-linux-x86_64-image.tar
 
 x-process: &process

@@ -14,7 +14,7 @@ azs: []
 nodesPerAz: 1
 # Volume of each gateway for its replica of the index.
 indexSize: 20Gi
-# Secret with the certificates of a cluster, see INSTALL.md.
+# Secret with the certificates of a cluster, see deploy/docs/start/INSTALL.md.
 certificatesSecret: ""
 # Domain of the names of services.
 clusterDomain: cluster.local

@@ -38,9 +38,9 @@ device-classes: {}
 
 # Accounts that a start creates if they are missing: [{id: 64 hex digits, display-name: app, keys: [{access-key: ..., secret-key: ...}]}].
 accounts: []
-# Service that encrypts the file root.key, see ENCRYPTION.md: {protocol: vault, endpoint: "https://...", key: ninebark}.
+# Service that encrypts the file root.key, see deploy/docs/guides/ENCRYPTION.md: {protocol: vault, endpoint: "https://...", key: ninebark}.
 key-service: null
-# Log of administrative changes and denied requests, see AUDIT.md. It lies in the folder 'audit' of the data folder.
+# Log of administrative changes and denied requests, see deploy/docs/operations/AUDIT.md. It lies in the folder 'audit' of the data folder.
 audit:
   # Size of the log, above which its oldest file is deleted.
   keep-bytes: 1 GiB
@@ -82,11 +82,11 @@ gateway:
   signature-version-two: true
   # New buckets allow ACLs and public access, as tools from before 2023 expect. Existing buckets do not change.
   legacy-bucket-defaults: false
-  # LDAP server for logins, see USERS.md: {url: "ldaps://...", user: "uid=%s,ou=people,dc=...", groups: "ou=groups,dc=..."}.
+  # LDAP server for logins, see deploy/docs/guides/USERS.md: {url: "ldaps://...", user: "uid=%s,ou=people,dc=...", groups: "ou=groups,dc=..."}.
   ldap: null
-  # OpenID Connect provider for logins to the console, see CONSOLE.md: {issuer: "https://...", client-id: "...", client-secret: "...", role: "arn:..."}.
+  # OpenID Connect provider for logins to the console, see deploy/docs/start/CONSOLE.md: {issuer: "https://...", client-id: "...", client-secret: "...", role: "arn:..."}.
   openid: null
-  # Web servers, brokers and queues that buckets may notify of changes, see EVENTS.md: {thumbnails: {url: "https://...", secret: "..."}}.
+  # Web servers, brokers and queues that buckets may notify of changes, see deploy/docs/guides/EVENTS.md: {thumbnails: {url: "https://...", secret: "..."}}.
   destinations: {}
   # Memory for requests and responses of clients. When it is short, the slowest clients are disconnected.
   client-memory-bytes: 48 MiB

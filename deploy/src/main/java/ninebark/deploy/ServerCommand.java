@@ -62,8 +62,7 @@ import picocli.CommandLine.Spec;
       "  NINEBARK_ACCESS_KEY, NINEBARK_SECRET_KEY   keys of the root account; by default generated"
           + " by",
       "                                             the first start and stored in DIR/credentials",
-      "  MINIO_...                                  variables of MinIO; MINIO.md lists the effect"
-          + " of each",
+      "  MINIO_...                                  variables of MinIO, see deploy/docs/start/MINIO.md",
       "  NINEBARK_ROOT_KEY                          key that encrypts all data, instead of the file"
           + " root.key",
       "  NINEBARK_METRICS_TOKEN                     token for metrics, instead of the file"

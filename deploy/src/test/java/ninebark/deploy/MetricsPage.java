@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * cluster; {@code -Dninebark.metrics=write} writes it.
  */
 final class MetricsPage {
-  private static final Path FILE = Path.of("METRICS-LIST.md");
+  private static final Path FILE = Path.of("docs/reference/METRICS-LIST.md");
   private static final String BEGIN = "| metric | type | labels | meaning |\n|---|---|---|---|\n";
   private static final Pattern ROW = Pattern.compile("\\| `(ninebark_\\w+)` \\|.*");
   private static final Pattern SAMPLE = Pattern.compile("(ninebark_\\w+?)(?:\\{(.*)})? \\S+");

@@ -115,7 +115,7 @@ class PlainLanguageTest {
     }
   }
 
-  private static List<Path> files(String... endings) throws IOException {
+  static List<Path> files(String... endings) throws IOException {
     var found = new ArrayList<Path>();
     Files.walkFileTree(
         ROOT,

@@ -435,7 +435,7 @@ class StockClientsIT {
         "--chdir=" + Files.createDirectory(folder.resolve(application)),
         Path.of("src/test/resources/cookbook/run.sh").toAbsolutePath().toString(),
         application,
-        Path.of("COOKBOOK.md").toAbsolutePath().toString(),
+        Path.of("docs/guides/COOKBOOK.md").toAbsolutePath().toString(),
         (isQuick ? secureStore : store).endpoint().toString());
   }
 

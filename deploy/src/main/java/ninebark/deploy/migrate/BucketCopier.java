@@ -272,7 +272,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     return switch (place.setting()) {
       case NOTIFICATION -> "applications must list the bucket to find new objects";
       case REPLICATION -> "copy the bucket regularly, for example with rclone sync";
-      case LOGGING -> "use the audit log: deploy/AUDIT.md";
+      case LOGGING -> "use the audit log: deploy/docs/operations/AUDIT.md";
       case QUOTA ->
           "ninebark quota set %s %s"
               .formatted(place.bucket(), BucketSetting.QUOTA.meaning(document));

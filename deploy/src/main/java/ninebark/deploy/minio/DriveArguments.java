@@ -122,7 +122,7 @@ public final class DriveArguments {
     var first = hosts.getFirst();
     return """
     found %d machines, which are a cluster: its processes need certificates and a configuration.
-      1. Create the certificates, as CLUSTER.md shows.
+      1. Create the certificates, as deploy/docs/operations/CLUSTER.md shows.
       2. On each machine, write this to node.yaml, here for %s:
            data: /var/lib/ninebark
            disks: [%s]

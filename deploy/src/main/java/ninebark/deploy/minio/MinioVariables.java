@@ -130,7 +130,7 @@ public record MinioVariables(
               "MINIO_KMS_AUTO_ENCRYPTION",
               "MINIO_COMPRESSION_ALLOW_ENCRYPTION"),
           refused(
-              "all data is encrypted; for a key service, see [encryption](ENCRYPTION.md)",
+              "all data is encrypted; for a key service, see [encryption](../guides/ENCRYPTION.md)",
               "MINIO_KMS_*"),
           holds(
               ON,
@@ -144,16 +144,24 @@ public record MinioVariables(
               "MINIO_SERVER_URL",
               "MINIO_BROWSER_REDIRECT_URL"),
           refused(
-              "metrics need the token in `metrics.token`, see [metrics](METRICS.md)",
+              "metrics need the token in `metrics.token`, see [metrics](../operations/METRICS.md)",
               "MINIO_PROMETHEUS_AUTH_TYPE"),
-          refused("Grafana shows the figures, see [metrics](METRICS.md)", "MINIO_PROMETHEUS_*"),
-          refused("set `gateway: {ldap: ...}`, see [users](USERS.md)", "MINIO_IDENTITY_LDAP_*"),
           refused(
-              "set `gateway: {openid: ...}`, see [console](CONSOLE.md)", "MINIO_IDENTITY_OPENID_*"),
-          refused("set `audit: {webhook: ...}`, see [audit](AUDIT.md)", "MINIO_AUDIT_*"),
+              "Grafana shows the figures, see [metrics](../operations/METRICS.md)",
+              "MINIO_PROMETHEUS_*"),
+          refused(
+              "set `gateway: {ldap: ...}`, see [users](../guides/USERS.md)",
+              "MINIO_IDENTITY_LDAP_*"),
+          refused(
+              "set `gateway: {openid: ...}`, see [console](../start/CONSOLE.md)",
+              "MINIO_IDENTITY_OPENID_*"),
+          refused(
+              "set `audit: {webhook: ...}`, see [audit](../operations/AUDIT.md)", "MINIO_AUDIT_*"),
           refused(
               "the log goes to standard error; for JSON, set `log-format: json`", "MINIO_LOGGER_*"),
-          refused("set `gateway: {destinations: ...}`, see [events](EVENTS.md)", "MINIO_NOTIFY_*"),
+          refused(
+              "set `gateway: {destinations: ...}`, see [events](../guides/EVENTS.md)",
+              "MINIO_NOTIFY_*"),
           holds(
               ON,
               "the root account has access",
@@ -167,7 +175,7 @@ public record MinioVariables(
           holds(
               OFF,
               "updates are packages",
-              "updates are packages, see [installation](INSTALL.md)",
+              "updates are packages, see [installation](../start/INSTALL.md)",
               "MINIO_UPDATE"),
           holds(".*", "for trials, drives may be folders of the system disk", "", "MINIO_CI_CD"),
           refused("there is no such setting", "MINIO_*"));
@@ -252,7 +260,8 @@ public record MinioVariables(
   }
 
   private static String refusal(String name, String instead) {
-    var text = instead.replace("`", "").replaceAll("\\[([^]]*)]\\(([^)]*)\\)", "$2");
+    var text =
+        instead.replace("`", "").replaceAll("\\[[^]]*]\\(\\.\\./([^)]*)\\)", "deploy/docs/$1");
     return name + ": has no effect here, remove it: " + text;
   }
 

@@ -164,7 +164,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
       if (names.contains(".minio.sys")) {
         return Optional.of(
             "the data of MinIO, which only MinIO can read (start it there, Ninebark on an empty"
-                + " folder, and copy with 'ninebark migrate', as MIGRATE.md shows)");
+                + " folder, and copy with 'ninebark migrate', as deploy/docs/start/MIGRATE.md shows)");
       }
       if (LocalDisks.identity(folder).isPresent()) {
         return Optional.of("one disk of a store with several (name the folders of all its disks)");

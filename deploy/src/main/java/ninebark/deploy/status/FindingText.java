@@ -8,7 +8,7 @@ import ninebark.storagenode.DiskFault;
 
 /**
  * The texts of all findings: what was found, and the next step. Words in braces are examples of
- * what is filled in. {@code FIRST-AID.md} is generated from these texts.
+ * what is filled in. {@code deploy/docs/operations/FIRST-AID.md} is generated from these texts.
  */
 enum FindingText {
   INDEX_OFFLINE(
@@ -53,7 +53,7 @@ enum FindingText {
       Level.OK,
       "all data is on one drive, also the index and its mirror",
       "nothing, if it is a RAID that mirrors; otherwise copy the data elsewhere, or move to several"
-          + " drives: see DISKS.md"),
+          + " drives: see deploy/docs/operations/DISKS.md"),
 
   OBJECTS_LOST(
       Level.CRITICAL,

@@ -13,7 +13,11 @@ class AdminActionsTest {
   @Test
   void the_page_on_users_lists_all_actions() throws Exception {
     var listed = Pattern.compile("^\\| `(ninebark:\\w+)` \\|", Pattern.MULTILINE);
-    assertThat(listed.matcher(Files.readString(Path.of("USERS.md"))).results().map(m -> m.group(1)))
+    assertThat(
+            listed
+                .matcher(Files.readString(Path.of("docs/guides/USERS.md")))
+                .results()
+                .map(m -> m.group(1)))
         .containsExactlyElementsOf(
             Arrays.stream(AdminAction.values()).map(AdminAction::iamName).toList());
   }

@@ -25,7 +25,7 @@ class MinioVariablesTest {
 
   @Test
   void the_user_page_has_the_table_of_all_variables() throws Exception {
-    assertThat(Files.readString(Path.of("MINIO.md"))).contains(MinioVariables.table());
+    assertThat(Files.readString(Path.of("docs/start/MINIO.md"))).contains(MinioVariables.table());
   }
 
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * rules; {@code -Dninebark.first-aid=write} writes them.
  */
 class FirstAidPageTest {
-  private static final Path PAGE = Path.of("FIRST-AID.md");
+  private static final Path PAGE = Path.of("docs/operations/FIRST-AID.md");
   private static final Path RULES = Path.of("monitoring/alerts.yaml");
   private static final String FINDINGS = "| `status` says | do this |\n|---|---|\n";
   private static final String ALERTS = "| alert | meaning | do this first |\n|---|---|---|\n";

@@ -204,7 +204,7 @@ final class CoverageTable {
 
   /** Returns the page with the table; tests run in the folder of their module. */
   static Path page() {
-    return Path.of("S3.md").toAbsolutePath();
+    return Path.of("../deploy/docs/reference/S3.md").toAbsolutePath();
   }
 
   /** Returns the page with its table generated again. */

@@ -15,7 +15,7 @@
  *   <li>{@link ninebark.gateway.s3.operation.Operations}: its registration;
  *   <li>{@link ninebark.gateway.protocol.request.UnsupportedHeaders}: the headers that it supports;
  *   <li>a test in {@code gateway.conformance} with {@code @Covers}, and the coverage table in
- *       {@code gateway/S3.md}, which the command above the table generates.
+ *       {@code deploy/docs/reference/S3.md}, which the command above the table generates.
  * </ol>
  *
  * <p>To add a bucket setting that is a document:
