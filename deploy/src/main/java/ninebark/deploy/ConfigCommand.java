@@ -1,6 +1,6 @@
 package ninebark.deploy;
 
-import ninebark.deploy.config.ConfigFile;
+import ninebark.deploy.setup.config.ConfigFile;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -9,22 +9,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import ninebark.deploy.admin.CommandGroup;
-import ninebark.deploy.config.ConfigException;
-import ninebark.deploy.config.ConfigFile;
-import ninebark.deploy.config.ReplicaConfig;
-import ninebark.deploy.partitions.PartitionBalancer;
-import ninebark.deploy.partitions.PartitionList;
-import ninebark.deploy.partitions.PartitionSplit;
-import ninebark.deploy.partitions.SplitObstacles;
-import ninebark.deploy.plan.ClusterIdentity;
+import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.process.ClusterIndex;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.ReplicaConfig;
+import ninebark.deploy.setup.plan.ClusterIdentity;
+import ninebark.deploy.setup.text.Table;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.partition.PartitionBalancer;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.partition.PartitionSplit;
+import ninebark.metadata.partition.SplitObstacles;
 import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.PartitionedIndex;
+import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -193,7 +195,7 @@ final class IndexCommand extends CommandGroup {
       })
   void partitions(@CommandLine.Mixin ClusterOption cluster) throws IOException, ConfigException {
     try (var index = cluster.index()) {
-      print(cluster.partitions(index).text());
+      print(text(cluster.partitions(index)));
     }
   }
 
@@ -229,7 +231,7 @@ final class IndexCommand extends CommandGroup {
           "partition %d has the keys from %s on"
               .formatted(created.number(), PartitionList.name(index, created.from())));
       // Returns when the new partition has a leader.
-      print(cluster.partitions(index).text());
+      print(text(cluster.partitions(index)));
     }
   }
 
@@ -251,7 +253,7 @@ final class IndexCommand extends CommandGroup {
           PartitionSplit.merge(number, index)
               ? "partition %d was merged with the one before it".formatted(number)
               : "there is no partition %d, or it was merged already".formatted(number));
-      print(cluster.partitions(index).text());
+      print(text(cluster.partitions(index)));
     }
   }
 
@@ -284,5 +286,25 @@ final class IndexCommand extends CommandGroup {
                       ? ""
                       : ", committed up to " + member.committedIndex()));
     }
+  }
+
+  /** Returns a table, and a sentence for each partition that says why it was not split. */
+  private static String text(PartitionList list) {
+    var table =
+        new Table("partition", "first key", "objects", "size", "requests", "leader", "replicas");
+    var reasons = new StringBuilder();
+    for (var row : list.partitions()) {
+      var use = row.use();
+      table.row(
+          row.number(),
+          row.from().orElse("(the beginning)"),
+          use.keys(),
+          Amounts.bytes(use.bytes()),
+          use.requestsPerMinute() / 60 + "/s",
+          use.members().leader(),
+          row.replicas());
+      reasons.append("partition %d %s%n".formatted(row.number(), list.explanation(row)));
+    }
+    return table.text() + "\n" + reasons;
   }
 }

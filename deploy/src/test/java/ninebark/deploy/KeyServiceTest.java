@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.deploy.credentials.ClientKey;
+import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.http.message.Headers;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

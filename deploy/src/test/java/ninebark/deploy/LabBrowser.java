@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import ninebark.deploy.durability.AvailabilityCommand;
-import ninebark.deploy.durability.DurabilityCommand;
+import ninebark.deploy.admin.durability.AvailabilityCommand;
+import ninebark.deploy.admin.durability.DurabilityCommand;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 

@@ -12,7 +12,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import ninebark.deploy.cluster.FreePorts;
+import ninebark.deploy.admin.cluster.FreePorts;
 
 /**
  * A real LDAP server, OpenLDAP's slapd, that accepts no password without TLS.

@@ -105,7 +105,7 @@ class ModuleDependenciesTest {
   void only_the_export_of_traces_uses_open_telemetry() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("ninebark.deploy.traces..")
+        .resideOutsideOfPackage("ninebark.deploy.setup.traces..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
@@ -116,7 +116,7 @@ class ModuleDependenciesTest {
   void only_destinations_of_notifications_use_the_clients_of_brokers() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("ninebark.gateway.s3.destination")
+        .resideOutsideOfPackage("ninebark.gateway.events.destination")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(

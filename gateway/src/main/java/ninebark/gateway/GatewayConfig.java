@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.federation.CodeLoginConfig;
 import ninebark.gateway.access.federation.LdapConfig;
+import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.s3.backend.Limits;
-import ninebark.gateway.s3.destination.DestinationConfig;
 
 /**
  * Settings of the S3 endpoint.

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import ninebark.gateway.client.LocalClient;
 
 /**
  * Health probe of the gateway: a signed request to its own port. Only a response to it proves that

@@ -1,2 +1,5 @@
-/** The client side of the admin listener, shared by all commands that talk to a running server. */
+/**
+ * The administration of a store, with a package for each subject: its command, the admin endpoints
+ * that serve it, and the views that it prints.
+ */
 package ninebark.deploy.admin;

@@ -10,7 +10,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
-import ninebark.deploy.plan.ClusterIdentity;
+import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.storagenode.trust.ClusterSecurity;
 
 /** Metrics that all processes have: those of the Java runtime, and the expiry of certificates. */

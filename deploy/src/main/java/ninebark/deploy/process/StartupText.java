@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import ninebark.deploy.config.HostPort;
-import ninebark.deploy.credentials.RootCredentials;
+import ninebark.deploy.setup.config.HostPort;
+import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.http.ServerCertificates;
 
 /** The text printed after the start: addresses, keys, and the failures that the store survives. */

@@ -21,98 +21,99 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.LocalServer;
-import ninebark.deploy.audit.AuditCopy;
-import ninebark.deploy.audit.AuditDestination;
-import ninebark.deploy.audit.AuditWriter;
-import ninebark.deploy.audit.DenialPages;
-import ninebark.deploy.backup.SettingsBackup;
-import ninebark.deploy.buckets.AllBuckets;
-import ninebark.deploy.config.AccountConfig;
-import ninebark.deploy.config.ConfigException;
-import ninebark.deploy.config.NinebarkConfig;
-import ninebark.deploy.credentials.ClientKey;
-import ninebark.deploy.credentials.KeyServiceMonitor;
-import ninebark.deploy.credentials.MetricsToken;
-import ninebark.deploy.credentials.RootCredentials;
-import ninebark.deploy.credentials.RootKey;
-import ninebark.deploy.diagnose.DiagnosePages;
-import ninebark.deploy.diagnose.RecentLog;
-import ninebark.deploy.disk.DiskPages;
-import ninebark.deploy.disk.JoiningDisks;
-import ninebark.deploy.durability.DurabilityMonitor;
-import ninebark.deploy.durability.DurabilityPages;
-import ninebark.deploy.durability.LabPage;
-import ninebark.deploy.events.EventPages;
-import ninebark.deploy.explain.AccessPages;
-import ninebark.deploy.explain.ExplainPages;
-import ninebark.deploy.explain.RequestPages;
-import ninebark.deploy.imports.ImportPages;
-import ninebark.deploy.keys.KeyUseMonitor;
-import ninebark.deploy.keys.KeysPages;
-import ninebark.deploy.lifecycle.ClassesPages;
-import ninebark.deploy.lifecycle.DocumentRules;
-import ninebark.deploy.lifecycle.LifecyclePages;
-import ninebark.deploy.lifecycle.NextAction;
-import ninebark.deploy.lifecycle.ReencodingPages;
-import ninebark.deploy.migrate.OriginPages;
-import ninebark.deploy.partitions.PartitionBalancer;
-import ninebark.deploy.partitions.PartitionList;
-import ninebark.deploy.partitions.PartitionMonitor;
-import ninebark.deploy.plan.ClusterIdentity;
-import ninebark.deploy.plan.ClusterMapUpdate;
-import ninebark.deploy.plan.ClusterPlan;
-import ninebark.deploy.plan.DataFolder;
-import ninebark.deploy.plan.DiskFolders;
-import ninebark.deploy.plan.IndexBootstrapGuard;
-import ninebark.deploy.plan.NewDisks;
-import ninebark.deploy.quota.QuotaMonitor;
-import ninebark.deploy.quota.QuotaPages;
-import ninebark.deploy.replicate.CopiedBuckets;
-import ninebark.deploy.replicate.CopiedIdentities;
-import ninebark.deploy.replicate.Replication;
-import ninebark.deploy.replicate.ReplicationPages;
-import ninebark.deploy.s3.S3Client;
-import ninebark.deploy.scrub.ScrubPages;
-import ninebark.deploy.status.ConfiguredClass;
-import ninebark.deploy.status.KeyStatus;
-import ninebark.deploy.status.ServerReport;
-import ninebark.deploy.status.StatusCollector;
-import ninebark.deploy.status.StatusPages;
-import ninebark.deploy.traces.TraceExport;
-import ninebark.deploy.upgrade.UpgradePages;
+import ninebark.deploy.admin.audit.DenialPages;
+import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.admin.diagnose.DiagnosePages;
+import ninebark.deploy.admin.diagnose.RecentLog;
+import ninebark.deploy.admin.disk.DiskPages;
+import ninebark.deploy.admin.durability.DurabilityMonitor;
+import ninebark.deploy.admin.durability.DurabilityPages;
+import ninebark.deploy.admin.durability.LabPage;
+import ninebark.deploy.admin.events.EventPages;
+import ninebark.deploy.admin.explain.AccessPages;
+import ninebark.deploy.admin.explain.ExplainPages;
+import ninebark.deploy.admin.explain.RequestPages;
+import ninebark.deploy.admin.imports.ImportPages;
+import ninebark.deploy.admin.keys.KeysPages;
+import ninebark.deploy.admin.lifecycle.ClassesPages;
+import ninebark.deploy.admin.lifecycle.DocumentRules;
+import ninebark.deploy.admin.lifecycle.LifecyclePages;
+import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.deploy.admin.lifecycle.ReencodingPages;
+import ninebark.deploy.admin.migrate.OriginPages;
+import ninebark.deploy.admin.quota.QuotaPages;
+import ninebark.deploy.admin.replicate.ReplicationPages;
+import ninebark.deploy.admin.scrub.ScrubPages;
+import ninebark.deploy.admin.status.ConfiguredClass;
+import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.admin.status.ServerReport;
+import ninebark.deploy.admin.status.StatusCollector;
+import ninebark.deploy.admin.status.StatusPages;
+import ninebark.deploy.admin.upgrade.UpgradePages;
+import ninebark.deploy.setup.config.AccountConfig;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.KeyServiceMonitor;
+import ninebark.deploy.setup.credentials.MetricsToken;
+import ninebark.deploy.setup.credentials.RootCredentials;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.deploy.setup.plan.ClusterIdentity;
+import ninebark.deploy.setup.plan.ClusterMapUpdate;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.deploy.setup.plan.IndexBootstrapGuard;
+import ninebark.deploy.setup.plan.JoiningDisks;
+import ninebark.deploy.setup.plan.NewDisks;
+import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.erasure.Codecs;
 import ninebark.erasure.md5.Md5Service;
 import ninebark.gateway.Gateway;
-import ninebark.gateway.LocalClient;
 import ninebark.gateway.SelfRequest;
 import ninebark.gateway.access.Account;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.client.LocalClient;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.record.audit.AuditCopy;
+import ninebark.gateway.record.audit.AuditDestination;
+import ninebark.gateway.record.audit.AuditWriter;
+import ninebark.gateway.remote.backup.SettingsBackup;
+import ninebark.gateway.remote.replication.CopiedBuckets;
+import ninebark.gateway.remote.replication.CopiedIdentities;
+import ninebark.gateway.remote.replication.Replication;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
-import ninebark.gateway.s3.feed.ChangeSender;
-import ninebark.gateway.s3.replication.CopyProgress;
+import ninebark.gateway.s3.targets.CopyProgress;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminPage;
 import ninebark.gateway.services.admin.AdminServer;
+import ninebark.gateway.services.kms.KeyUseMonitor;
 import ninebark.lifecycle.GarbageCollector;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.rules.ReencodingWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.lifecycle.tiering.AccessRecorder;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.AllBuckets;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
 import ninebark.metadata.TracedIndex;
+import ninebark.metadata.lease.BackgroundLeader;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.partition.PartitionBalancer;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.partition.PartitionMonitor;
+import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.metadata.raft.SelfRepairingIndex;
@@ -131,6 +132,7 @@ import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.RealDiskFiles;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.stripe.StripeStore;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
@@ -344,7 +346,12 @@ public final class Store implements AutoCloseable {
       copiedBuckets =
           resources.add(
               new CopiedBuckets(
-                  index, gateway.replicationTargets(), copies, copiedIdentities, rootKey, clock));
+                  index,
+                  gateway.replicationTargets(),
+                  copies,
+                  copiedIdentities,
+                  this::isRootKeySaved,
+                  clock));
       auditCopies = auditCopies(process);
       // The gateway has verified the root key. A damaged one must not replace the shares.
       shareSecrets();
@@ -638,15 +645,17 @@ public final class Store implements AutoCloseable {
         meters);
   }
 
-  private KeyStatus keyStatus() {
-    boolean hasBackup;
+  private boolean isRootKeySaved() {
     try {
-      hasBackup = rootKey.hasBackup();
+      return rootKey.hasBackup();
     } catch (IOException unreadable) {
-      hasBackup = false;
+      return false;
     }
+  }
+
+  private KeyStatus keyStatus() {
     return new KeyStatus(
-        hasBackup,
+        isRootKeySaved(),
         rootKeys.save(),
         keyServiceMonitor.flatMap(KeyServiceMonitor::fault),
         keyUses.deletions());

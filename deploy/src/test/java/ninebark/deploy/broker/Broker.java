@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.ClientTools;
-import ninebark.deploy.cluster.FreePorts;
+import ninebark.deploy.admin.cluster.FreePorts;
 
 /** A process that receives notifications, and keeps them if it is killed. Threads: one. */
 public abstract class Broker {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
-import ninebark.deploy.cluster.FreePorts;
+import ninebark.deploy.admin.cluster.FreePorts;
 
 final class Rabbit extends Broker {
   private final int clusterPort = FreePorts.find(1).getFirst();

@@ -36,13 +36,13 @@ enum PlantedFault {
 
   /** The saved position of a replica is ahead of what it has received. */
   SKIPPED_CHANGES(
-      "gateway/src/main/java/ninebark/gateway/s3/feed/SendingWindow.java",
+      "gateway/src/main/java/ninebark/gateway/events/feed/SendingWindow.java",
       "return feed == null || feed.isEmpty() ? last : feed.firstKey() - 1;",
       "return last;"),
 
   /** Changes that could not be sent while the other site was away are never sent. */
   FORGOTTEN_CHANGES(
-      "gateway/src/main/java/ninebark/gateway/s3/feed/Delivery.java",
+      "gateway/src/main/java/ninebark/gateway/events/feed/Delivery.java",
       "progress.rewind(window.position(partition, progress.read()))",
       "progress.rewind(progress.read())"),
 

@@ -1,0 +1,183 @@
+package ninebark.deploy.admin.client;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The running servers on this machine that a user may administer: their own, and for root also
+ * those of services.
+ *
+ * <p>They are found by the file that each keeps open, see {@link LocalServer}. So a killed server
+ * leaves nothing behind, and a process cannot pretend to be the server of another user.
+ *
+ * @param found in the order of their addresses
+ * @param others users whose servers this user may not administer, or must name
+ * @param isRoot true if the command runs as root
+ */
+record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot) {
+  private static final Path PROCESSES = Path.of("/proc");
+  private static final String USER = "unix:uid";
+
+  /** The lowest number of a person's account on Linux. Only root creates accounts of services. */
+  private static final int FIRST_PERSON = 1000;
+
+  /**
+   * Looks for servers.
+   *
+   * @param environment of this process
+   * @param folder the data folder that an option names; empty for all
+   */
+  static LocalServers find(Map<String, String> environment, Optional<Path> folder)
+      throws IOException {
+    return Files.exists(PROCESSES.resolve("self/fd"))
+        ? find(PROCESSES, environment, folder)
+        : read(folder.orElse(Path.of("data")));
+  }
+
+  /** Returns the server of a data folder, on systems that do not show the files of a process. */
+  private static LocalServers read(Path folder) throws IOException {
+    var file = folder.resolve(LocalServer.FILE);
+    return new LocalServers(
+        Files.isReadable(file) ? List.of(LocalServer.read(file)) : List.of(), List.of(), false);
+  }
+
+  /**
+   * @param processes a folder such as {@code /proc}
+   */
+  static LocalServers find(Path processes, Map<String, String> environment, Optional<Path> folder)
+      throws IOException {
+    var self = processes.resolve("self");
+    int user = user(self);
+    var network = network(self);
+    var found = new ArrayList<LocalServer>();
+    var others = new TreeSet<String>();
+    for (var process : javaProcesses(processes)) {
+      try {
+        int owner = user(process);
+        // Root must not send its data to a server that any user has started.
+        boolean isTrusted =
+            owner == user
+                || (user == 0
+                    && (owner < FIRST_PERSON
+                        || Integer.toString(owner).equals(environment.get("SUDO_UID"))
+                        || folder.isPresent()));
+        if (!isTrusted) {
+          if (isServer(process)) {
+            others.add(Files.getOwner(process).getName());
+          }
+        } else if (network(process).equals(network)) {
+          for (var file : openFiles(process, owner)) {
+            found.add(LocalServer.read(file));
+          }
+        }
+      } catch (IOException unreadable) {
+        // The process has ended, or it has more rights than this one.
+        if (isServer(process)) {
+          others.add("root");
+        }
+      }
+    }
+    if (folder.isPresent()) {
+      var named = folder.get().toAbsolutePath().normalize();
+      found.removeIf(server -> !isSame(server.data(), named));
+    }
+    found.sort(Comparator.comparing(server -> server.admin().toString()));
+    return new LocalServers(List.copyOf(found), List.copyOf(others), user == 0);
+  }
+
+  private static List<Path> javaProcesses(Path processes) throws IOException {
+    try (var all = Files.list(processes)) {
+      return all.filter(process -> Character.isDigit(process.getFileName().toString().charAt(0)))
+          .filter(process -> text(process.resolve("comm")).strip().equals("java"))
+          .toList();
+    }
+  }
+
+  /** Returns true if the command line is that of a server. All users can read it. */
+  private static boolean isServer(Path process) {
+    var words = List.of(text(process.resolve("cmdline")).split("\0"));
+    return words.contains("server")
+        && words.stream().anyMatch(word -> word.endsWith("ninebark.jar"));
+  }
+
+  private static String text(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException ended) {
+      return "";
+    }
+  }
+
+  private static int user(Path process) throws IOException {
+    return (int) Files.getAttribute(process, USER);
+  }
+
+  /**
+   * Returns the network of a process. The addresses of others, as in containers, mean nothing here.
+   */
+  private static String network(Path process) throws IOException {
+    return Files.readSymbolicLink(process.resolve("ns/net")).toString();
+  }
+
+  /** Returns the open files in which the servers of a process describe themselves. */
+  private static List<Path> openFiles(Path process, int owner) throws IOException {
+    try (var files = Files.list(process.resolve("fd"))) {
+      return files.filter(file -> isDescription(file, owner)).toList();
+    }
+  }
+
+  private static boolean isDescription(Path file, int owner) {
+    try {
+      // The name of a deleted file has an addition. With the file of another user's server, a
+      // process could make root sign requests for that one.
+      return String.valueOf(Files.readSymbolicLink(file).getFileName()).startsWith(LocalServer.FILE)
+          && Files.getAttribute(file, USER).equals(owner);
+    } catch (IOException closed) {
+      return false;
+    }
+  }
+
+  private static boolean isSame(Path one, Path other) {
+    try {
+      return one.equals(other) || Files.isSameFile(one, other);
+    } catch (IOException missing) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the server that a command means.
+   *
+   * @throws IOException if there are several
+   */
+  Optional<LocalServer> only() throws IOException {
+    if (found.stream().map(LocalServer::store).distinct().count() > 1) {
+      throw new IOException(
+          "found "
+              + found.size()
+              + " servers on this machine, expected one; name its data folder:"
+              + found.stream()
+                  .map(server -> "\n  --data %s   (%s)".formatted(server.data(), server.endpoint()))
+                  .collect(Collectors.joining()));
+    }
+    return found.stream().findFirst();
+  }
+
+  /** Returns the way to the servers of other users; empty if there are none. */
+  Optional<String> hint() {
+    return others.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "the server on this machine belongs to the user "
+                + String.join(", ", others)
+                + (isRoot ? ": name its data folder with --data" : ": run this command with sudo"));
+  }
+}

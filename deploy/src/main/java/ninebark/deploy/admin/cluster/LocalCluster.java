@@ -1,0 +1,673 @@
+package ninebark.deploy.admin.cluster;
+
+import java.io.File;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.admin.disk.NodeCommand;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.HostPort;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.gateway.client.AdminConnection;
+import ninebark.storagenode.trust.ClusterAuthority;
+import ninebark.storagenode.trust.ProcessRole;
+
+/**
+ * A test cluster of several processes on this machine. Its folder contains the certificate
+ * authority in {@code ca}, and one folder per process with {@code ninebark.yaml}, {@code data},
+ * {@code log} and {@code pid}. The last one holds the process id and its start time, because the
+ * system reuses process ids. The file {@code java-options} has the JVM options of all processes, if
+ * they run as in production.
+ */
+public final class LocalCluster {
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(365);
+  private static final String NODE = "node-";
+  private static final String GATEWAY = "gateway-";
+  private static final String INDEX_REPLICA = "index-";
+  private static final String SERVER = "server";
+  private static final String CONFIG = "ninebark.yaml";
+  private static final String JAVA_OPTIONS = "java-options";
+  private static final String CREDENTIALS = "credentials";
+  private static final String COMPLETE_MARKER = "made";
+
+  /**
+   * Disables the JVM's optimizing compiler, which would use most of the machine for minutes when
+   * many processes start. Storage nodes and index replicas hardly need it: their most expensive
+   * work, TLS and RocksDB, is native code.
+   */
+  private static final String NO_OPTIMIZING_COMPILER = "-XX:TieredStopAtLevel=1";
+
+  private static final List<String> STORAGE_FLAGS =
+      List.of(
+          "-Xms32m",
+          "-Xmx96m",
+          "-XX:MaxDirectMemorySize=96m",
+          "-XX:+UseSerialGC",
+          NO_OPTIMIZING_COMPILER);
+
+  private static final List<String> INDEX_FLAGS =
+      List.of(
+          "-Xms48m",
+          "-Xmx160m",
+          "-XX:MaxDirectMemorySize=128m",
+          "-XX:+UseSerialGC",
+          NO_OPTIMIZING_COMPILER);
+
+  /** As the launcher starts a server. */
+  private static final List<String> PRODUCTION_FLAGS =
+      List.of("-Xms64m", "-Xmx256m", "-XX:MaxDirectMemorySize=256m");
+
+  private static final String LOOPBACK = "127.0.0.1";
+
+  private final List<Member> members;
+  private final Optional<Networks> networks;
+
+  /** The jar that the processes run. */
+  private final String classPath;
+
+  /** One process of the cluster. */
+  record Member(String name, Path folder, NinebarkConfig config) {
+    boolean isGateway() {
+      return name.startsWith(GATEWAY) || name.equals(SERVER);
+    }
+
+    String roles() {
+      if (name.equals(SERVER)) {
+        return "all";
+      }
+      if (isGateway()) {
+        return config.cluster().indexReplicas().isEmpty() ? "gateway,index" : "gateway";
+      }
+      return name.startsWith(INDEX_REPLICA) ? "index" : "storage";
+    }
+
+    Optional<ProcessHandle> process() throws IOException {
+      String[] recorded;
+      try {
+        recorded = Files.readString(folder.resolve("pid")).strip().split(" ", -1);
+      } catch (NoSuchFileException neverStarted) {
+        return Optional.empty();
+      }
+      if (recorded.length != 2) {
+        return Optional.empty();
+      }
+      return ProcessHandle.of(Long.parseLong(recorded[0]))
+          .filter(ProcessHandle::isAlive)
+          .filter(process -> startMillis(process) == Long.parseLong(recorded[1]));
+    }
+  }
+
+  private LocalCluster(List<Member> members, Optional<Networks> networks, String classPath) {
+    this.members = List.copyOf(members);
+    this.networks = networks;
+    this.classPath = classPath;
+  }
+
+  /** Returns this cluster with processes of another build. */
+  LocalCluster withBuild(Path jar) {
+    return new LocalCluster(members, networks, jar.toString());
+  }
+
+  private static long startMillis(ProcessHandle process) {
+    return process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
+  }
+
+  /**
+   * Size of a new cluster. Each replica has a process; with 0, the single gateway contains the
+   * index. With networks, each process has its own instead of the loopback.
+   *
+   * @param production true if the processes run with the JVM options of the launcher
+   */
+  record Shape(
+      int azs,
+      int nodes,
+      int disks,
+      int replicas,
+      int gateways,
+      boolean networks,
+      boolean production) {
+    private List<String> names() {
+      var names = new ArrayList<String>();
+      numbered(NODE, nodes, names);
+      numbered(INDEX_REPLICA, replicas, names);
+      numbered(GATEWAY, gateways, names);
+      return names;
+    }
+
+    private static void numbered(String prefix, int count, List<String> names) {
+      for (int number = 1; number <= count; number++) {
+        names.add(prefix + number);
+      }
+    }
+  }
+
+  static LocalCluster openOrCreate(Path folder, Shape shape) throws IOException {
+    if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
+      create(folder, shape);
+    }
+    return open(folder);
+  }
+
+  public static LocalCluster open(Path folder) throws IOException {
+    if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
+      throw new IOException(
+          folder + ": found no cluster; create one with 'ninebark cluster start'");
+    }
+    var found = new ArrayList<Member>();
+    try (var folders = Files.list(folder)) {
+      for (var each : folders.sorted().toList()) {
+        var file = each.resolve(CONFIG);
+        if (Files.exists(file)) {
+          found.add(new Member(each.getFileName().toString(), each, ConfigFile.read(file)));
+        }
+      }
+    } catch (ConfigException changed) {
+      throw new IOException(changed.getMessage(), changed);
+    }
+    return new LocalCluster(
+        found,
+        Networks.existIn(folder) ? Optional.of(Networks.open(folder)) : Optional.empty(),
+        ManagementFactory.getRuntimeMXBean().getClassPath());
+  }
+
+  /**
+   * Writes the configuration of all processes. The file {@code made} is written last, so that an
+   * incomplete cluster is not used.
+   */
+  private static void create(Path folder, Shape shape) throws IOException {
+    var root = folder.toAbsolutePath().normalize();
+    Files.createDirectories(root);
+    if (shape.production()) {
+      Files.write(root.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
+    }
+    var ca = root.resolve("ca");
+    var authority =
+        Files.exists(ca.resolve("ca.key"))
+            ? ClusterAuthority.open(ca)
+            : ClusterAuthority.init(ca, UUID.randomUUID(), Instant.now());
+    var networks =
+        shape.networks()
+            ? Optional.of(Networks.create(root, shape.names()))
+            : Optional.<Networks>empty();
+    UnaryOperator<String> host = name -> networks.map(all -> all.address(name)).orElse(LOOPBACK);
+    var ports =
+        FreePorts.find(2 * (shape.nodes() + shape.replicas() + shape.gateways())).iterator();
+    var replicas = new StringBuilder("  index-replicas:\n");
+    var replicaPorts = new ArrayList<Integer>();
+    for (int replica = 1; replica <= shape.replicas(); replica++) {
+      replicaPorts.add(ports.next());
+      replicas.append(
+          "    - {name: %s%d, address: \"%s:%d\", az: %s}\n"
+              .formatted(
+                  INDEX_REPLICA,
+                  replica,
+                  host.apply(INDEX_REPLICA + replica),
+                  replicaPorts.getLast(),
+                  az(replica, shape)));
+    }
+    var index = shape.replicas() == 0 ? "" : replicas.toString();
+    var nodes = new StringBuilder();
+    for (int node = 1; node <= shape.nodes(); node++) {
+      var name = NODE + node;
+      int port = ports.next();
+      nodes.append(
+          "    - {name: %s, address: \"%s:%d\"}\n".formatted(name, host.apply(name), port));
+      writeNode(
+          root,
+          authority,
+          name,
+          host.apply(name),
+          az(node, shape),
+          shape.disks(),
+          port,
+          ports.next());
+    }
+    for (int replica = 1; replica <= shape.replicas(); replica++) {
+      var name = INDEX_REPLICA + replica;
+      write(
+          root,
+          authority,
+          name,
+          host.apply(name),
+          ports.next(),
+          EnumSet.of(ProcessRole.INDEX),
+          smallCache(root, 32),
+          "  az: %s\n  credentials: \"%s\"\n  nodes:\n%s%s"
+              .formatted(az(replica, shape), root.resolve(CREDENTIALS), nodes, index));
+    }
+    for (int gateway = 1; gateway <= shape.gateways(); gateway++) {
+      var name = GATEWAY + gateway;
+      write(
+          root,
+          authority,
+          name,
+          host.apply(name),
+          ports.next(),
+          shape.replicas() == 0
+              ? EnumSet.of(ProcessRole.GATEWAY, ProcessRole.INDEX)
+              : EnumSet.of(ProcessRole.GATEWAY),
+          "listen: \"%s:%d\"".formatted(host.apply(name), ports.next()),
+          "  credentials: \"%s\"\n  nodes:\n%s%s"
+              .formatted(root.resolve(CREDENTIALS), nodes, index));
+    }
+    Files.createFile(root.resolve(COMPLETE_MARKER));
+  }
+
+  /** Returns the setting for a small cache, because many test processes share one machine. */
+  private static String smallCache(Path root, int mebibytes) {
+    return Files.exists(root.resolve(JAVA_OPTIONS))
+        ? ""
+        : "metadata-cache-bytes: %d MiB".formatted(mebibytes);
+  }
+
+  /**
+   * Creates a store of one process, to compare a cluster with it or for the lab.
+   *
+   * @param settings lines of its configuration, besides the data folder and the addresses
+   */
+  public static LocalCluster openOrCreateServer(Path folder, String settings) throws IOException {
+    if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
+      var server = folder.toAbsolutePath().normalize().resolve(SERVER);
+      Files.createDirectories(server);
+      var ports = FreePorts.find(2);
+      Files.writeString(
+          server.resolve(CONFIG),
+          "data: \"%s\"\nlisten: \"%s:%d\"\nadmin: \"%s:%d\"\n"
+                  .formatted(
+                      server.resolve("data"), LOOPBACK, ports.getFirst(), LOOPBACK, ports.getLast())
+              + settings);
+      Files.write(folder.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
+      Files.createFile(folder.resolve(COMPLETE_MARKER));
+    }
+    return open(folder);
+  }
+
+  private static void writeNode(
+      Path root,
+      ClusterAuthority authority,
+      String name,
+      String host,
+      String az,
+      int diskCount,
+      int port,
+      int admin)
+      throws IOException {
+    write(
+        root,
+        authority,
+        name,
+        host,
+        admin,
+        EnumSet.of(ProcessRole.STORAGE),
+        smallCache(root, 16),
+        "  az: %s\n  disk-count: %d\n  listen: \"%s:%d\"\n".formatted(az, diskCount, host, port));
+  }
+
+  /** Creates and starts one more storage node, and adds it to the running cluster. */
+  static Member addNode(Path folder, String az, int diskCount)
+      throws IOException, InterruptedException {
+    var before = open(folder);
+    var root = folder.toAbsolutePath().normalize();
+    int number = 1;
+    while (Files.exists(root.resolve(NODE + number))) {
+      number++;
+    }
+    var name = NODE + number;
+    var host = before.networks.isPresent() ? before.networks.get().add(root, name) : LOOPBACK;
+    var ports = FreePorts.find(2);
+    writeNode(
+        root,
+        ClusterAuthority.open(root.resolve("ca")),
+        name,
+        host,
+        az,
+        diskCount,
+        ports.getFirst(),
+        ports.getLast());
+    var cluster = open(folder);
+    var added =
+        cluster.members.stream()
+            .filter(member -> member.name().equals(name))
+            .findFirst()
+            .orElseThrow();
+    cluster.start(List.of(added));
+    var gateway = before.gateways().getFirst();
+    var client =
+        new AdminClient(
+            adminAddress(gateway),
+            Optional.empty(),
+            () -> LocalServer.key(gateway.config().data()));
+    NodeCommand.add(client, name, host + ":" + ports.getFirst());
+    return added;
+  }
+
+  /** Assigns AZs in turn. */
+  private static String az(int number, Shape shape) {
+    return "az-" + ((number - 1) % shape.azs() + 1);
+  }
+
+  /**
+   * Creates the certificate and the configuration of one process, which has these settings, also in
+   * its section {@code cluster}.
+   */
+  private static void write(
+      Path root,
+      ClusterAuthority authority,
+      String name,
+      String host,
+      int admin,
+      Set<ProcessRole> roles,
+      String settings,
+      String clusterSettings)
+      throws IOException {
+    var folder = root.resolve(name);
+    var issued =
+        authority.issue(
+            folder, name, roles, List.of("localhost", host), CERTIFICATE_VALIDITY, Instant.now());
+    Files.writeString(
+        folder.resolve(CONFIG),
+        """
+        data: "%s"
+        admin: "%s:%d"
+        %s
+        cluster:
+          node: %s
+        %s  tls:
+            authority: "%s"
+            certificate: "%s"
+            key: "%s"
+        """
+            .formatted(
+                folder.resolve("data"),
+                host,
+                admin,
+                settings,
+                name,
+                clusterSettings,
+                authority.certificateFile(),
+                issued.certificate(),
+                issued.key()));
+  }
+
+  List<Member> members() {
+    return members;
+  }
+
+  /** Returns true if all processes run. */
+  public boolean isRunning() throws IOException {
+    for (var member : members) {
+      if (member.process().isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  List<Member> nodesIn(String az) {
+    return members.stream()
+        .filter(member -> !member.isGateway() && member.config().cluster().az().equals(az))
+        .toList();
+  }
+
+  private List<Member> gateways() {
+    return members.stream().filter(Member::isGateway).toList();
+  }
+
+  /**
+   * Starts all processes. The first gateway starts alone if it must create the credentials that the
+   * others read.
+   */
+  public void startAll() throws IOException, InterruptedException {
+    var first = gateways().getFirst();
+    var credentials = first.config().cluster().credentials();
+    if (credentials.isPresent()) {
+      var _ =
+          RootKey.of(
+                  System.getenv(),
+                  credentials.get().resolveSibling(RootKey.FILE),
+                  first.config().keyService())
+              .obtain(() -> {});
+    }
+    if (credentials.filter(Files::exists).isPresent()) {
+      start(members);
+    } else {
+      start(members.stream().filter(each -> !each.isGateway() || each.equals(first)).toList());
+      start(gateways());
+    }
+  }
+
+  /** Starts the processes that are not running, and returns when all are ready. */
+  void start(List<Member> selected) throws IOException, InterruptedException {
+    if (networks.isPresent()) {
+      networks.get().createMissing();
+    }
+    for (var member : selected) {
+      if (member.process().isEmpty()) {
+        launch(member);
+      }
+    }
+    for (var member : selected) {
+      awaitReady(member, selected);
+    }
+  }
+
+  private void launch(Member member) throws IOException {
+    var log = member.folder().resolve("log").toFile();
+    var command = new ArrayList<String>();
+    networks.ifPresent(all -> command.addAll(all.commandPrefix(member.name())));
+    command.addAll(command(member));
+    var process =
+        new ProcessBuilder(command)
+            .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
+            .redirectError(ProcessBuilder.Redirect.appendTo(log))
+            .start();
+    Files.writeString(
+        member.folder().resolve("pid"),
+        process.pid() + " " + startMillis(process.toHandle()) + "\n");
+  }
+
+  /** Returns the command line of this process with other memory settings. */
+  private List<String> command(Member member) throws IOException {
+    var runtime = ManagementFactory.getRuntimeMXBean();
+    boolean isOtherBuild = !classPath.equals(runtime.getClassPath());
+    var command = new ArrayList<String>();
+    command.add(ProcessHandle.current().info().command().orElse("java"));
+    for (var flag : runtime.getInputArguments()) {
+      if (!flag.startsWith("-Xm")
+          && !flag.startsWith("-XX:MaxDirectMemorySize")
+          && !(isOtherBuild && flag.startsWith("-XX:AOTCache"))) {
+        command.add(flag);
+      }
+    }
+    var options = member.folder().resolveSibling(JAVA_OPTIONS);
+    command.addAll(
+        Files.exists(options)
+            ? Files.readAllLines(options)
+            : switch (member.roles()) {
+              case "storage" -> STORAGE_FLAGS;
+              case "index" -> INDEX_FLAGS;
+              default -> PRODUCTION_FLAGS;
+            });
+    command.addAll(
+        classPath.endsWith(".jar") && classPath.indexOf(File.pathSeparatorChar) < 0
+            ? List.of("-jar", classPath)
+            : List.of("-cp", classPath, "ninebark.deploy.Main"));
+    command.addAll(
+        List.of(
+            "server",
+            "--config",
+            member.folder().resolve(CONFIG).toString(),
+            "--roles",
+            member.roles()));
+    return command;
+  }
+
+  /** Waits until a process is ready. Fails if another one, for which it may wait, has stopped. */
+  private static void awaitReady(Member member, List<Member> starting)
+      throws IOException, InterruptedException {
+    var deadline = Instant.now().plus(START_TIMEOUT);
+    try (var server = AdminConnection.open(adminAddress(member), Optional.empty())) {
+      while (!isReady(server)) {
+        for (var each : starting) {
+          if (each.process().isEmpty()) {
+            throw new IOException(
+                each.name() + ": stopped while starting; see " + each.folder().resolve("log"));
+          }
+        }
+        if (Instant.now().isAfter(deadline)) {
+          throw new IOException(
+              member.name() + ": not ready in time; see " + member.folder().resolve("log"));
+        }
+        Thread.sleep(POLL_INTERVAL);
+      }
+    }
+  }
+
+  /** Returns the admin address, which redirects to HTTPS if it has a certificate. */
+  private static URI adminAddress(Member member) {
+    return URI.create("http://" + HostPort.format(member.config().admin()));
+  }
+
+  private static boolean isReady(AdminConnection server) throws InterruptedException {
+    try {
+      var response =
+          server.send(
+              at -> HttpRequest.newBuilder(at.resolve("/health/ready")),
+              Duration.ofSeconds(5),
+              HttpResponse.BodyHandlers.discarding());
+      return response.statusCode() == 200;
+    } catch (IOException notListeningYet) {
+      return false;
+    }
+  }
+
+  /** Kills processes at the same time. */
+  void kill(List<Member> selected) throws IOException, InterruptedException {
+    end(selected, ProcessHandle::destroyForcibly);
+  }
+
+  /**
+   * Stops all processes, gateways first, so that their last requests still find the index and the
+   * disks.
+   */
+  public void stopAll() throws IOException, InterruptedException {
+    end(gateways(), ProcessHandle::destroy);
+    end(members.stream().filter(member -> !member.isGateway()).toList(), ProcessHandle::destroy);
+    if (networks.isPresent()) {
+      networks.get().remove();
+    }
+  }
+
+  /** Drops the packets between a process and others, or only those that the process sends. */
+  void partition(Member member, List<Member> others, boolean onlySending)
+      throws IOException, InterruptedException {
+    for (var other : others) {
+      if (!other.equals(member)) {
+        ownNetworks().drop(member.name(), other.name());
+        if (!onlySending) {
+          ownNetworks().drop(other.name(), member.name());
+        }
+      }
+    }
+  }
+
+  void heal() throws IOException, InterruptedException {
+    ownNetworks().heal();
+  }
+
+  private Networks ownNetworks() throws IOException {
+    return networks.orElseThrow(
+        () ->
+            new IOException(
+                "the processes of this cluster share one network; a cluster made with 'cluster"
+                    + " start --networks' can be partitioned"));
+  }
+
+  private static void end(List<Member> selected, Consumer<ProcessHandle> signal)
+      throws IOException, InterruptedException {
+    var ending = new ArrayList<ProcessHandle>();
+    for (var member : selected) {
+      member.process().ifPresent(ending::add);
+    }
+    ending.forEach(signal);
+    for (var process : ending) {
+      try {
+        process.onExit().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      } catch (ExecutionException | TimeoutException running) {
+        throw new IOException("process " + process.pid() + " does not stop", running);
+      }
+    }
+  }
+
+  /** Returns a table of the processes, and the endpoints and access keys for clients. */
+  String describe() throws IOException {
+    var text = new StringBuilder();
+    for (var member : members) {
+      text.append(
+          String.format(
+              "%-12s %-8s %-14s %s%n",
+              member.name(),
+              member.isGateway() ? "" : member.config().cluster().az(),
+              member.roles(),
+              member.process().map(process -> "running, pid " + process.pid()).orElse("stopped")));
+    }
+    text.append('\n');
+    for (var gateway : gateways()) {
+      line(text, "endpoint", url(gateway.config(), gateway.config().listen()));
+      line(text, "console", url(gateway.config(), gateway.config().admin()) + "/");
+      line(text, "metrics", url(gateway.config(), gateway.config().admin()) + "/metrics");
+    }
+    line(
+        text,
+        "keys",
+        credentials() + ", or as set in the environment of the first 'cluster start'");
+    return text.toString();
+  }
+
+  /** Returns the S3 endpoint of the first gateway. */
+  String endpoint() {
+    var gateway = gateways().getFirst().config();
+    return url(gateway, gateway.listen());
+  }
+
+  /** Returns the file with the keys of the root account. */
+  Path credentials() {
+    var gateway = gateways().getFirst().config();
+    return gateway.cluster().credentials().orElse(gateway.data().resolve(CREDENTIALS));
+  }
+
+  private static void line(StringBuilder text, String name, String value) {
+    text.append(String.format("  %-12s %s%n", name, value));
+  }
+
+  private static String url(NinebarkConfig config, InetSocketAddress address) {
+    return (config.tls().isEmpty() ? "http://" : "https://") + HostPort.format(address);
+  }
+}

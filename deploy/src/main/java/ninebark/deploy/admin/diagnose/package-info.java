@@ -1,0 +1,6 @@
+/**
+ * Collects what support needs to see about a process, without secrets.
+ *
+ * <p>Start at {@link ninebark.deploy.admin.diagnose.DiagnosePages}.
+ */
+package ninebark.deploy.admin.diagnose;

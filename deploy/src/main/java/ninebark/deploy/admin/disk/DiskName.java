@@ -1,0 +1,17 @@
+package ninebark.deploy.admin.disk;
+
+import ninebark.storagenode.file.Drive;
+
+/** The names by which operators select a disk: the beginning of its id, or its folder. */
+final class DiskName {
+  private DiskName() {}
+
+  /** Returns true if the name selects this disk. A name may select several. */
+  static boolean isOf(String name, String id, Drive drive) {
+    if (!name.startsWith("/")) {
+      return !name.isEmpty() && id.startsWith(name);
+    }
+    // Shells complete the name of a folder with a slash.
+    return name.replaceFirst("(?<=.)/+$", "").equals(drive.folder());
+  }
+}

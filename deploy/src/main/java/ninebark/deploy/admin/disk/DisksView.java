@@ -1,0 +1,130 @@
+package ninebark.deploy.admin.disk;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.deploy.setup.text.Table;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * All disks of the cluster map, as {@code GET /disks} and all disk commands return them, with the
+ * bytes moved since the start and the reasons why placement groups wait.
+ *
+ * @param hasLocalDisks true if all disks are in the server that responds. Their nodes and AZs are
+ *     then only names
+ */
+record DisksView(
+    long epoch,
+    boolean hasLocalDisks,
+    boolean rebalancing,
+    int movingGroups,
+    long movedBytes,
+    Map<String, Integer> waiting,
+    List<Disk> disks) {
+  /**
+   * @param weight share of new data relative to other disks
+   * @param draining true if the disk is to become empty
+   * @param failed true if the disk was given up
+   * @param groups placement groups that the disk belongs to
+   * @param departingGroups placement groups that still move data away from the disk
+   * @param drained expected end of the drain
+   * @param givenUp the time from which on the data of an offline disk is repaired on other disks;
+   *     empty if no other disk can take it
+   * @param remainingRedundancy how many more disks may fail after this one before an object becomes
+   *     unreadable; negative if some objects need this disk; empty if no placement group uses it
+   */
+  record Disk(
+      String disk,
+      String node,
+      String az,
+      Drive drive,
+      long weight,
+      DiskState state,
+      Optional<String> fault,
+      boolean draining,
+      boolean failed,
+      long groups,
+      long departingGroups,
+      long heldBytes,
+      long capacityBytes,
+      Optional<Instant> drained,
+      Optional<Instant> givenUp,
+      Optional<Integer> remainingRedundancy) {
+    boolean isEmpty() {
+      return groups + departingGroups + heldBytes == 0;
+    }
+
+    String shortId() {
+      return disk.substring(0, 8);
+    }
+  }
+
+  /** Returns the name by which people know a disk: on a single server, its folder. */
+  private String name(Disk disk) {
+    return hasLocalDisks && !disk.drive.folder().isEmpty() ? disk.drive.folder() : disk.shortId();
+  }
+
+  String text() {
+    var table =
+        hasLocalDisks
+            ? new Table("disk", "state", "data", "size", "folder and device")
+            : new Table("disk", "node", "az", "state", "data", "size", "folder and device");
+    for (var disk : disks) {
+      var state = disk.failed ? "FAILED" : disk.state.description();
+      var data = Amounts.bytes(disk.heldBytes);
+      var size = disk.capacityBytes == 0 ? "-" : Amounts.bytes(disk.capacityBytes);
+      if (hasLocalDisks) {
+        table.row(disk.shortId(), state, data, size, disk.drive);
+      } else {
+        table.row(disk.shortId(), disk.node, disk.az, state, data, size, disk.drive);
+      }
+    }
+    return table.text() + "\n" + progress();
+  }
+
+  /** Replaces the ids of disks by the folders that people know, on a single server. */
+  private String named(String reason) {
+    var text = reason;
+    for (var disk : disks) {
+      text = text.replace(disk.disk, hasLocalDisks ? disk.drive.toString() : disk.shortId());
+    }
+    return text;
+  }
+
+  String progress() {
+    var text =
+        new StringBuilder(
+            "%s. This server has moved %s since its start.%n"
+                .formatted(
+                    movingGroups > 0
+                        ? "Data is moving in " + Amounts.count(movingGroups, "placement group")
+                        : rebalancing ? "Rebalancing is about to start" : "No data is moving",
+                    Amounts.bytes(movedBytes)));
+    waiting.forEach(
+        (reason, count) ->
+            text.append(Amounts.count(count, "placement group waits", "placement groups wait"))
+                .append(": " + named(reason) + "\n"));
+    for (var disk : disks) {
+      disk.givenUp.ifPresent(
+          time ->
+              text.append("Disk " + name(disk))
+                  .append(" is offline. Its data is repaired on other disks from ")
+                  .append(time.truncatedTo(ChronoUnit.SECONDS) + " on, unless it returns.\n"));
+      if (disk.draining) {
+        text.append("Disk " + name(disk))
+            .append(
+                disk.isEmpty()
+                    ? " is drained; remove it: 'ninebark disk remove " + name(disk) + "'\n"
+                    : " is being drained: %s left, until about %s%n"
+                        .formatted(
+                            Amounts.bytes(disk.heldBytes),
+                            disk.drained.map(Instant::toString).orElse("?")));
+      }
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,55 @@
+package ninebark.deploy.admin.disk;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.bench.units.TimeSpanConverter;
+import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.gateway.services.admin.AdminJson;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options of drains. A drain prints its forecast, and starts only with {@code --yes}. */
+final class DrainOptions {
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
+  @Option(
+      names = "--yes",
+      description = "Do it, instead of asking or only showing what would happen.")
+  private boolean yes;
+
+  @Option(
+      names = "--deadline",
+      paramLabel = "TIME",
+      converter = TimeSpanConverter.class,
+      description = "drain: do not start if it takes longer than this, such as '2 h'.")
+  private Optional<Duration> deadline = Optional.empty();
+
+  boolean isConfirmed() {
+    return yes;
+  }
+
+  int drain(AdminOptions server, Map<String, String> selected)
+      throws IOException, InterruptedException {
+    var response = server.send(to -> to.query(DiskPages.FORECAST, selected));
+    var forecast = AdminJson.read(response, DrainForecast.class);
+    if (!server.json()) {
+      server.print(forecast.text());
+    } else if (!yes) {
+      server.print(response);
+    }
+    if (deadline.filter(most -> forecast.seconds() > most.toSeconds()).isPresent()) {
+      throw new IOException("the drain takes longer than the deadline; it was not started");
+    }
+    if (!yes) {
+      spec.commandLine().getErr().println("ninebark: add --yes to start");
+      return CommandLine.ExitCode.SOFTWARE;
+    }
+    return server.print(
+        to -> to.command(DiskPages.DRAIN, selected), DisksView.class, DisksView::text);
+  }
+}

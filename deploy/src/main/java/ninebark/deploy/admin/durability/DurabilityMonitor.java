@@ -1,0 +1,229 @@
+package ninebark.deploy.admin.durability;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import ninebark.deploy.setup.config.DurabilityConfig;
+import ninebark.erasure.durability.Nines;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.scrubber.Scrubber;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.background.BackgroundLoop;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors the durability of a running cluster: exports metrics, and logs a warning when a storage
+ * class falls below its goal.
+ *
+ * <p>Threads: safe for any number; has a virtual thread of its own.
+ */
+public final class DurabilityMonitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DurabilityMonitor.class);
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+  private final Supplier<LiveClaims.Snapshot> snapshot;
+  private final StorageClasses classes;
+  private final DurabilityConfig config;
+  private final Index index;
+  private final AllBuckets buckets;
+  private final long stripeBytes;
+  private final BackgroundLoop loop =
+      new BackgroundLoop(
+          "durability monitor",
+          INTERVAL,
+          () -> {},
+          () -> {
+            checkGoals();
+            return INTERVAL;
+          });
+  private final Set<String> belowGoal = new HashSet<>();
+
+  /** Results of the last minute: computing them for each metric would take most of a scrape. */
+  private volatile List<LiveClaims.ClassClaim> recent = List.of();
+
+  /**
+   * @param scrubber supplies the failure statistics
+   * @param stripeBytes the maximum size of a stripe
+   * @param grace the time after which an offline disk counts as failed
+   * @param scrubInterval the time within which all data is read; if scrubbing is late, the actual
+   *     time counts
+   * @param isAbsent returns true if a disk cannot be read, or has lost the data that the map
+   *     expects
+   * @param indexCopies returns the number of disks that hold the index
+   * @param snapshotInterval the time between snapshots of the index
+   * @param hasAzs false if all disks are in one machine
+   */
+  public static DurabilityMonitor of(
+      Scrubber scrubber,
+      Supplier<ClusterMap> map,
+      StorageClasses classes,
+      DurabilityConfig config,
+      Index index,
+      AllBuckets buckets,
+      long stripeBytes,
+      Duration grace,
+      Duration scrubInterval,
+      Predicate<DiskId> isAbsent,
+      IntSupplier indexCopies,
+      Duration snapshotInterval,
+      boolean hasAzs,
+      InstantSource clock,
+      MeterRegistry meters) {
+    return new DurabilityMonitor(
+        () ->
+            new LiveClaims.Snapshot(
+                map.get(),
+                scrubber.failureMonitor().failureStatistics(),
+                grace,
+                scrubber.scrub().status().disks().stream()
+                    .map(disk -> Duration.between(disk.oldestUnverified(), clock.instant()))
+                    .filter(age -> age.compareTo(scrubInterval) > 0)
+                    .max(Duration::compareTo)
+                    .orElse(scrubInterval),
+                scrubber.repair().status().openByRemainingRedundancy(),
+                isAbsent,
+                indexCopies.getAsInt(),
+                snapshotInterval,
+                hasAzs),
+        classes,
+        config,
+        index,
+        buckets,
+        stripeBytes,
+        meters);
+  }
+
+  DurabilityMonitor(
+      Supplier<LiveClaims.Snapshot> snapshot,
+      StorageClasses classes,
+      DurabilityConfig config,
+      Index index,
+      AllBuckets buckets,
+      long stripeBytes,
+      MeterRegistry meters) {
+    this.snapshot = snapshot;
+    this.classes = classes;
+    this.config = config;
+    this.index = index;
+    this.buckets = buckets;
+    this.stripeBytes = stripeBytes;
+    for (var only : classes.longTermKinds().keySet()) {
+      gauge("ninebark.durability.nines", only, one -> one.nines().value())
+          .description(
+              "Durability per stripe and year in nines, from the failure statistics of the cluster")
+          .register(meters);
+      gauge(
+              "ninebark.durability.nines.with.az.loss",
+              only,
+              one -> one.ninesWithAzLoss().map(Nines::value).orElse(Double.NaN))
+          .description("Durability in nines, with the assumed loss of AZs")
+          .register(meters);
+      gauge("ninebark.durability.goal.nines", only, one -> one.goal().orElse(0.0))
+          .description("Nines that the configuration demands of the storage class")
+          .register(meters);
+      gauge("ninebark.durability.below.goal", only, one -> one.isBelowGoal() ? 1 : 0)
+          .description("1 if a storage class has fewer nines than its goal")
+          .register(meters);
+    }
+  }
+
+  private interface Reading {
+    double of(LiveClaims.ClassClaim one);
+  }
+
+  private Gauge.Builder<DurabilityMonitor> gauge(
+      String name, String storageClass, Reading reading) {
+    return Gauge.builder(
+            name,
+            this,
+            live ->
+                live.recent().stream()
+                    .filter(one -> one.name().equals(storageClass))
+                    .mapToDouble(reading::of)
+                    .findFirst()
+                    .orElse(Double.NaN))
+        .tag("class", storageClass);
+  }
+
+  public void start() {
+    loop.start();
+  }
+
+  /** Logs each storage class that falls below its goal or reaches it again. */
+  void checkGoals() {
+    recent = claims(snapshot.get());
+    for (var one : recent) {
+      var nines = one.nines();
+      if (one.isBelowGoal() && belowGoal.add(one.name())) {
+        LOG.warn(
+            "storage class {}: found a durability of {} nines, expected at least {}; see 'ninebark"
+                + " durability --live'",
+            one.name(),
+            nines,
+            one.goal().orElseThrow());
+      } else if (!one.isBelowGoal() && belowGoal.remove(one.name())) {
+        LOG.info("storage class {} has its goal of durability again, {} nines", one.name(), nines);
+      }
+    }
+  }
+
+  private List<LiveClaims.ClassClaim> recent() {
+    if (recent.isEmpty()) {
+      recent = claims(snapshot.get());
+    }
+    return recent;
+  }
+
+  private List<LiveClaims.ClassClaim> claims(LiveClaims.Snapshot seen) {
+    return LiveClaims.of(seen, classes, config);
+  }
+
+  /** Returns the durability of a storage class in one sentence. */
+  public String sentence(String storageClass) {
+    return recent().stream()
+        .filter(one -> one.name().equals(storageClass))
+        .map(
+            one ->
+                "%s has a durability of %s nines per object and year%s."
+                    .formatted(
+                        storageClass,
+                        one.nines(),
+                        one.advice().map(advice -> "; " + advice).orElse("")))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  LiveView view() throws IOException {
+    var now = snapshot.get();
+    var claims = claims(now);
+    List<LiveClaims.BucketSize> sizes = new ArrayList<>();
+    for (var bucket : buckets.list()) {
+      var count = index.query(new Query.CountObjects(bucket.id()));
+      sizes.add(new LiveClaims.BucketSize(bucket.name().value(), count.objects(), count.bytes()));
+    }
+    return LiveView.of(
+        now,
+        config.assumedAfrPercent(),
+        claims,
+        LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}

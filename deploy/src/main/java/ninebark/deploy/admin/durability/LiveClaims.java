@@ -1,0 +1,373 @@
+package ninebark.deploy.admin.durability;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import ninebark.deploy.setup.config.DurabilityConfig;
+import ninebark.erasure.Scheme;
+import ninebark.erasure.durability.Assumptions;
+import ninebark.erasure.durability.AzLayout;
+import ninebark.erasure.durability.AzLoss;
+import ninebark.erasure.durability.Claim;
+import ninebark.erasure.durability.ExactChain;
+import ninebark.erasure.durability.FailureRate;
+import ninebark.erasure.durability.FirstYear;
+import ninebark.erasure.durability.Fleet;
+import ninebark.erasure.durability.JulianYear;
+import ninebark.erasure.durability.LatentCorruption;
+import ninebark.erasure.durability.Nines;
+import ninebark.erasure.durability.Redundancy;
+import ninebark.erasure.durability.RepairTime;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
+import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.Verification;
+
+/**
+ * Calculates the durability of each storage class from the failure statistics of the cluster. They
+ * are combined with assumptions, which have less weight the longer the cluster runs. Pure.
+ */
+final class LiveClaims {
+  private static final double ELEVEN_NINES = 11;
+
+  /** Weight of the assumed disk failures: after as many measured years, both count the same. */
+  static final double ASSUMED_DISK_YEARS = 100;
+
+  /** Time from the failure of a disk to its replacement, as long as no disk has failed. */
+  static final Duration ASSUMED_ABSENCE = Duration.ofHours(6);
+
+  /** Silent corruptions of one shard. */
+  static final double ASSUMED_CORRUPTIONS_PER_SHARD_YEAR = 1e-4;
+
+  /** Weight of the assumed corruptions. */
+  static final double ASSUMED_SHARD_YEARS = 1e5;
+
+  /** Rate at which one AZ is destroyed with all its disks. No store can measure it. */
+  static final double ASSUMED_AZ_LOSSES_PER_YEAR = 1e-4;
+
+  /** Time until the data of a destroyed AZ is repaired elsewhere. */
+  static final Duration ASSUMED_AZ_REPAIR = Duration.ofDays(7);
+
+  /**
+   * The current state of the cluster.
+   *
+   * @param grace the time after which an offline disk counts as failed
+   * @param scrubInterval the time within which all data is read
+   * @param waitingByRemainingRedundancy stripes that wait for repair, by how many more disks they
+   *     can lose
+   * @param isAbsent returns true if a disk cannot be read, or has lost the data that the map
+   *     expects
+   * @param indexCopies disks that hold the index; 0 to leave out its loss
+   * @param snapshotInterval the time between snapshots of the index, from which a lost index is
+   *     recovered
+   * @param hasAzs false if all disks are in one machine
+   */
+  record Snapshot(
+      ClusterMap map,
+      FailureStatistics statistics,
+      Duration grace,
+      Duration scrubInterval,
+      Map<Integer, Integer> waitingByRemainingRedundancy,
+      Predicate<DiskId> isAbsent,
+      int indexCopies,
+      Duration snapshotInterval,
+      boolean hasAzs) {}
+
+  /**
+   * The durability of one encoding.
+   *
+   * @param claim the claim for complete stripes
+   * @param lossPerYear the loss of a stripe per year with the redundancy of the weakest one now
+   * @param missingShards the shards that the weakest stripe may miss
+   * @param withAzLoss the claim if AZs can be destroyed too; empty if the layout is unknown
+   */
+  record Encoding(
+      Claim claim,
+      double lossPerYear,
+      int missingShards,
+      Optional<Claim> withAzLoss,
+      int groupCount) {}
+
+  /**
+   * The durability of a storage class.
+   *
+   * @param first the encoding of uploads
+   * @param longTerm the encoding of data that is older than a day
+   * @param indexLossPerYear the probability that an object is lost with the index
+   * @param goal the nines that the configuration demands
+   */
+  record ClassClaim(
+      String name,
+      Encoding first,
+      Encoding longTerm,
+      double indexLossPerYear,
+      Optional<Double> goal) {
+    /**
+     * Returns the durability in the first year of an object of one stripe, with the redundancy of
+     * the weakest one now.
+     */
+    Nines nines() {
+      return year(first.lossPerYear, longTerm.lossPerYear).nines();
+    }
+
+    double lossPerYear() {
+      return year(first.lossPerYear, longTerm.lossPerYear).loss();
+    }
+
+    /** Returns the same for complete stripes if AZs can be destroyed too. */
+    Optional<Nines> ninesWithAzLoss() {
+      return first.withAzLoss.flatMap(
+          one ->
+              longTerm.withAzLoss.map(
+                  other -> year(one.lossPerStripeYear(), other.lossPerStripeYear()).nines()));
+    }
+
+    int missingShards() {
+      return Math.max(first.missingShards, longTerm.missingShards);
+    }
+
+    boolean isBelowGoal() {
+      return goal.filter(demanded -> nines().value() < demanded).isPresent();
+    }
+
+    /** Returns what keeps the class from eleven nines; empty if it has them. */
+    Optional<String> advice() {
+      if (nines().value() >= ELEVEN_NINES) {
+        return Optional.empty();
+      }
+      var withoutIndex = Nines.ofYearlyLoss(lossPerYear() - indexLossPerYear);
+      return Optional.of(
+          withoutIndex.value() - nines().value() > 0.1
+              ? "with the index on three drives it would be " + withoutIndex
+              : missingShards() > 0
+                  ? "it rises when all disks hold their data again"
+                  : "with six disks or more, older data gets more parity shards");
+    }
+
+    private FirstYear year(double uploadLoss, double longTermLoss) {
+      return new FirstYear(uploadLoss, longTermLoss, indexLossPerYear);
+    }
+  }
+
+  record BucketSize(String name, long objectCount, long bytes) {
+    long maxStripes(long stripeBytes) {
+      return objectCount + bytes / stripeBytes;
+    }
+  }
+
+  /**
+   * The bucket most likely to lose an object within a year, with an upper limit of its stripes.
+   *
+   * @param lossesPerYear how often it loses any data
+   * @param stripesPerLoss how much it then loses on average
+   */
+  record WorstBucket(String name, long maxStripes, double lossesPerYear, double stripesPerLoss) {
+    Nines nines() {
+      return Nines.ofYearlyLoss(lossesPerYear);
+    }
+  }
+
+  private LiveClaims() {}
+
+  static FailureRate diskRate(FailureStatistics statistics, DurabilityConfig config) {
+    double years = years(statistics.diskMillis());
+    // The assumptions count as if they were measured: a few days without failures prove little.
+    double assumed = config.assumedAfrPercent() / 100 * ASSUMED_DISK_YEARS;
+    return FailureRate.perYear(
+        (statistics.failedDiskCount() + assumed) / (years + ASSUMED_DISK_YEARS));
+  }
+
+  static FailureRate damageRate(FailureStatistics statistics) {
+    double years = years(statistics.shardMillis());
+    double assumed = ASSUMED_CORRUPTIONS_PER_SHARD_YEAR * ASSUMED_SHARD_YEARS;
+    return FailureRate.perYear(
+        (statistics.damageCount() + assumed) / (years + ASSUMED_SHARD_YEARS));
+  }
+
+  /** Returns the mean time from the failure of a disk to the repair of a shard. */
+  static Duration missingTime(Snapshot snapshot) {
+    var statistics = snapshot.statistics;
+    var absence = statistics.failedDiskCount() == 0 ? ASSUMED_ABSENCE : statistics.meanDowntime();
+    return longer(absence, snapshot.grace).plus(statistics.meanRepair());
+  }
+
+  private static Duration longer(Duration one, Duration other) {
+    return one.compareTo(other) > 0 ? one : other;
+  }
+
+  private static double years(long millis) {
+    return JulianYear.yearsIn(Duration.ofMillis(millis));
+  }
+
+  /** Returns the claims in the order of the class names. */
+  static List<ClassClaim> of(Snapshot snapshot, StorageClasses classes, DurabilityConfig config) {
+    double indexLoss =
+        snapshot.indexCopies == 0
+            ? 0
+            : FirstYear.indexLoss(
+                assumptions(snapshot, Redundancy.rs(1, 0), config),
+                snapshot.indexCopies,
+                snapshot.snapshotInterval);
+    Map<StripeKind, Encoding> encodings = new HashMap<>();
+    List<ClassClaim> claims = new ArrayList<>();
+    for (var entry : new TreeMap<>(classes.byName()).entrySet()) {
+      if (entry.getValue() instanceof StorageClass.Available(var kind, var longTerm, _)) {
+        claims.add(
+            new ClassClaim(
+                entry.getKey(),
+                encodings.computeIfAbsent(kind, one -> encoding(snapshot, one, config)),
+                encodings.computeIfAbsent(longTerm, one -> encoding(snapshot, one, config)),
+                indexLoss,
+                Optional.ofNullable(config.goalNines().get(entry.getKey()))));
+      }
+    }
+    return claims;
+  }
+
+  private static Encoding encoding(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+    var groups = snapshot.map.groups(kind);
+    var scheme = kind.scheme();
+    var claim = claim(snapshot, scheme, groups, config);
+    int redundancy =
+        groups.stream()
+            .mapToInt(group -> Verification.remainingRedundancy(group, snapshot.isAbsent))
+            .min()
+            .orElse(scheme.m());
+    return new Encoding(
+        claim,
+        redundancy == scheme.m()
+            ? claim.lossPerStripeYear()
+            : weakened(snapshot, scheme, redundancy, config),
+        scheme.m() - redundancy,
+        withAzLoss(snapshot, claim),
+        groups.size());
+  }
+
+  private static Claim claim(
+      Snapshot snapshot, Scheme scheme, List<PlacementGroup> groups, DurabilityConfig config) {
+    var redundancy = Redundancy.rs(scheme.k(), scheme.m());
+    var assumptions =
+        assumptions(snapshot, redundancy, config)
+            .withFleet(new Fleet(1, 1, Math.max(1, groups.size())));
+    var layout =
+        snapshot.hasAzs ? weakest(redundancy, groups, snapshot.map) : Optional.<AzLayout>empty();
+    return Claim.of(layout.map(assumptions::withLayout).orElse(assumptions), new ExactChain());
+  }
+
+  private static Assumptions assumptions(
+      Snapshot snapshot, Redundancy redundancy, DurabilityConfig config) {
+    return Assumptions.of(
+            redundancy,
+            diskRate(snapshot.statistics, config),
+            new RepairTime.Given(missingTime(snapshot)))
+        .withLatent(
+            new LatentCorruption(
+                damageRate(snapshot.statistics),
+                snapshot.scrubInterval,
+                longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1))));
+  }
+
+  /** Returns the loss if the weakest stripe stayed in its current state for a year. */
+  private static double weakened(
+      Snapshot snapshot, Scheme scheme, int redundancy, DurabilityConfig config) {
+    if (redundancy > 0) {
+      var left = Redundancy.rs(scheme.k(), redundancy);
+      return Claim.of(assumptions(snapshot, left, config), new ExactChain()).lossPerStripeYear();
+    }
+    return redundancy < 0
+        ? Double.POSITIVE_INFINITY
+        : scheme.k() * diskRate(snapshot.statistics, config).perYear();
+  }
+
+  /**
+   * Returns the durability with the loss of AZs. It is separate, because disk failures are measured
+   * and AZ losses are only assumed.
+   */
+  private static Optional<Claim> withAzLoss(Snapshot snapshot, Claim claim) {
+    var loss =
+        new AzLoss(
+            FailureRate.perYear(ASSUMED_AZ_LOSSES_PER_YEAR),
+            ASSUMED_AZ_REPAIR,
+            longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1)),
+            AzLoss.RepairPriority.LEAST_REMAINING_REDUNDANCY_FIRST);
+    var assumptions = claim.assumptions();
+    return assumptions
+        .layout()
+        .map(layout -> Claim.of(assumptions.withAzLoss(layout, loss), new ExactChain()));
+  }
+
+  /** Returns the layout of the group that the loss of one AZ affects most. */
+  private static Optional<AzLayout> weakest(
+      Redundancy redundancy, List<PlacementGroup> groups, ClusterMap map) {
+    Map<DiskId, String> azs = new HashMap<>();
+    for (DiskLocation place : map.disks()) {
+      azs.put(place.disk(), place.az());
+    }
+    return groups.stream()
+        .map(
+            group -> {
+              var perAz = new TreeMap<String, Integer>();
+              azs.values().forEach(az -> perAz.put(az, 0));
+              group.disks().forEach(disk -> perAz.merge(azs.get(disk), 1, Integer::sum));
+              return AzLayout.of(redundancy, List.copyOf(perAz.values()));
+            })
+        .min(Comparator.comparingInt(AzLayout::remainingRedundancyWithoutWorst));
+  }
+
+  /**
+   * Returns the bucket that is most likely to lose an object. All objects count as if they were in
+   * the storage class with the fewest nines, because the classes of a bucket are not known.
+   */
+  static Optional<WorstBucket> worst(
+      List<BucketSize> buckets,
+      List<ClassClaim> classes,
+      long stripeBytes,
+      Duration snapshotInterval) {
+    var weakest = classes.stream().max(Comparator.comparingDouble(ClassClaim::lossPerYear));
+    return buckets.stream()
+        .filter(bucket -> bucket.objectCount > 0)
+        .max(Comparator.comparingLong(bucket -> bucket.maxStripes(stripeBytes)))
+        .flatMap(
+            bucket ->
+                weakest.map(
+                    one ->
+                        worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshotInterval)));
+  }
+
+  /**
+   * Counts the stripes that are lost together once: those of a placement group, in the code of
+   * uploads those of a group and a day, and with the index those between two snapshots. The stripes
+   * count as written evenly over the year.
+   */
+  private static WorstBucket worst(
+      String bucket, long maxStripes, ClassClaim claim, Duration snapshotInterval) {
+    double stripes = (double) maxStripes;
+    double days = 1 / JulianYear.yearsIn(Duration.ofDays(1));
+    double snapshots = Math.max(1, 1 / JulianYear.yearsIn(snapshotInterval));
+    // With one encoding, the stripes of the first day lie in the same groups as the older ones.
+    double uploadGroups =
+        Math.max(1, claim.first.groupCount) * (claim.first.equals(claim.longTerm) ? 1 : days);
+    double losses =
+        new FirstYear(
+                claim.first.lossPerYear * Fleet.groupsHolding(stripes, uploadGroups),
+                claim.longTerm.lossPerYear
+                    * Fleet.groupsHolding(stripes, Math.max(1, claim.longTerm.groupCount)),
+                claim.indexLossPerYear * Fleet.groupsHolding(stripes, snapshots))
+            .loss();
+    double perLoss = stripes * claim.lossPerYear() / losses;
+    // A stripe that is unreadable now has an infinite rate, and no ratio.
+    return new WorstBucket(
+        bucket, maxStripes, losses, Double.isFinite(perLoss) ? perLoss : stripes);
+  }
+}

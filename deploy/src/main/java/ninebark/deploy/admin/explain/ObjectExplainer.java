@@ -1,0 +1,152 @@
+package ninebark.deploy.admin.explain;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import ninebark.deploy.admin.buckets.ObjectBytes;
+import ninebark.deploy.admin.explain.ObjectView.Shard;
+import ninebark.deploy.admin.explain.ObjectView.State;
+import ninebark.deploy.admin.explain.ObjectView.Stripe;
+import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Index;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Query;
+import ninebark.metadata.Restore;
+import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Extent;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ShardDamagedException;
+import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.ShardMissingException;
+
+/**
+ * Reads an object's entry in the index, and the state of its shards on the disks. Threads: safe.
+ */
+record ObjectExplainer(
+    Index index,
+    Supplier<ClusterMap> map,
+    Function<DiskId, Optional<ShardDisk>> disks,
+    boolean hasLocalDisks,
+    NextAction next) {
+  /** Only the first stripes of larger objects are examined. */
+  private static final int MAX_STRIPES = 2_000;
+
+  sealed interface Result {
+    record Found(ObjectView object) implements Result {}
+
+    record NotFound(String reason) implements Result {}
+  }
+
+  Result explain(BucketName bucket, ObjectKey key, VersionSelector version) throws IOException {
+    var found = index.query(new Query.FindBucket(bucket));
+    if (found.isEmpty()) {
+      return new Result.NotFound("there is no bucket " + bucket.value());
+    }
+    return switch (index.query(new Query.ReadObject(found.get().id(), key, version))) {
+      case Query.Lookup.Hit<Query.StoredObject>(var object) ->
+          new Result.Found(explain(found.get(), object));
+      case Query.Lookup.DeleteMarker<Query.StoredObject>(var marker, var since) ->
+          new Result.NotFound("version " + marker.text() + " is a delete marker of " + since);
+      case Query.Lookup.NoSuchKey<Query.StoredObject>() ->
+          new Result.NotFound("there is no such key");
+      case Query.Lookup.NoSuchVersion<Query.StoredObject>() ->
+          new Result.NotFound("there is no such version");
+    };
+  }
+
+  private ObjectView explain(Bucket bucket, Query.StoredObject found) throws IOException {
+    var content = ObjectBytes.of(index, found);
+    Map<Integer, PlacementGroup> groups = new HashMap<>();
+    map.get().groups().forEach(group -> groups.put(group.id().value(), group));
+    Map<DiskId, DiskLocation> locations = new HashMap<>();
+    map.get().disks().forEach(disk -> locations.put(disk.disk(), disk));
+    List<Stripe> stripes = new ArrayList<>();
+    int examined = Math.min(MAX_STRIPES, content.extents().size());
+    for (var extent : content.extents().subList(0, examined)) {
+      var group = groups.get(extent.group().value());
+      if (group == null) {
+        throw new IOException(extent.group() + ": not found in the cluster map");
+      }
+      stripes.add(stripe(extent, group, locations));
+    }
+    var info = found.info();
+    return new ObjectView(
+        bucket.name().value(),
+        info.key().value(),
+        info.version().text(),
+        info.length(),
+        info.storageClass(),
+        hasLocalDisks,
+        info.restore().map(Restore::ready),
+        info.restore().map(Restore::expires),
+        next.of(bucket, info.key(), info.version()),
+        content.inlineBytes(),
+        content.extents().size(),
+        ObjectView.LostWith.of(stripes),
+        stripes);
+  }
+
+  private Stripe stripe(Extent extent, PlacementGroup group, Map<DiskId, DiskLocation> locations)
+      throws IOException {
+    List<Shard> shards = new ArrayList<>();
+    int readable = 0;
+    int stored = extent.storedDataShardCount();
+    for (int shard = 0; shard < group.scheme().n(); shard++) {
+      var disk = group.disks().get(shard);
+      var key = new ShardKey(group.id(), extent.stripe(), shard);
+      var state = shard >= stored && shard < group.scheme().k() ? State.IMPLICIT : state(disk, key);
+      // While a shard is migrated or on a handoff disk, it is on another disk than the assigned
+      // one.
+      for (var other : group.disksOf(shard).subList(1, group.disksOf(shard).size())) {
+        boolean isAbsent = state == State.MISSING || state == State.OFFLINE;
+        if (isAbsent && state(other, key) == State.STORED) {
+          disk = other;
+          state = State.STORED;
+        }
+      }
+      var location = locations.get(disk);
+      if (location == null) {
+        throw new IOException("disk " + disk + ": not found in the cluster map");
+      }
+      readable += state == State.STORED || state == State.IMPLICIT ? 1 : 0;
+      shards.add(new Shard(shard, disk.toString(), location.node(), location.az(), state));
+    }
+    return new Stripe(
+        extent.stripe().toString(),
+        group.id().toString(),
+        group.scheme().toString(),
+        extent.length(),
+        extent.compressedLength(),
+        extent.shardBytes(),
+        readable - group.scheme().k(),
+        shards);
+  }
+
+  private State state(DiskId id, ShardKey key) {
+    var disk = disks.apply(id);
+    if (disk.isEmpty()) {
+      return State.OFFLINE;
+    }
+    try {
+      disk.get().label(key);
+      return State.STORED;
+    } catch (ShardMissingException _) {
+      return State.MISSING;
+    } catch (ShardDamagedException _) {
+      return State.DAMAGED;
+    } catch (IOException offline) {
+      return State.OFFLINE;
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package ninebark.deploy.admin.explain;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The location and redundancy of an object, as {@code GET /explain/object} returns them.
+ *
+ * @param restoredFrom for an archived object with a temporary copy, when the copy is available
+ * @param inlineBytes bytes that are stored in the index
+ * @param stripeCount all stripes of the object
+ * @param stripes the first stripes, which were examined
+ * @param hasLocalDisks true if all disks are in the server that responds. Their nodes and AZs are
+ *     then only names
+ * @param lostWith the smallest sets of disks, nodes and AZs whose loss makes the object unreadable;
+ *     empty for an object without stripes
+ */
+record ObjectView(
+    String bucket,
+    String key,
+    String version,
+    long bytes,
+    String storageClass,
+    boolean hasLocalDisks,
+    Optional<Instant> restoredFrom,
+    Optional<Instant> restoredUntil,
+    Optional<NextAction.Planned> nextAction,
+    long inlineBytes,
+    int stripeCount,
+    Optional<LostWith> lostWith,
+    List<Stripe> stripes) {
+  private static final int MAX_PRINTED_STRIPES = 50;
+  private static final int ID_CHARS = 8;
+
+  enum State {
+    /** The disk has the shard, and its header is correct. */
+    STORED,
+    /** The shard contains only zeros and is not stored. */
+    IMPLICIT,
+    MISSING,
+    DAMAGED,
+    OFFLINE
+  }
+
+  record Shard(int shard, String disk, String node, String az, State state) {}
+
+  /**
+   * @param remainingRedundancy further shards that the stripe can lose now; if negative, it cannot
+   *     be read
+   */
+  record Stripe(
+      String stripe,
+      String group,
+      String scheme,
+      long bytes,
+      Optional<Integer> compressedBytes,
+      long shardBytes,
+      int remainingRedundancy,
+      List<Shard> shards) {
+    /** Returns the holders of the shards that exist, or may exist on offline disks. */
+    private FewestFailures.Holders holders(Function<Shard, String> holder) {
+      int offline = (int) shards.stream().filter(one -> one.state == State.OFFLINE).count();
+      return new FewestFailures.Holders(
+          shards.stream()
+              .filter(one -> one.state == State.STORED || one.state == State.OFFLINE)
+              .map(holder)
+              .toList(),
+          remainingRedundancy + offline);
+    }
+  }
+
+  record LostWith(FewestFailures disks, FewestFailures nodes, FewestFailures azs) {
+    static Optional<LostWith> of(List<Stripe> stripes) {
+      return stripes.isEmpty()
+          ? Optional.empty()
+          : Optional.of(
+              new LostWith(
+                  of(stripes, Shard::disk), of(stripes, Shard::node), of(stripes, Shard::az)));
+    }
+
+    private static FewestFailures of(List<Stripe> stripes, Function<Shard, String> holder) {
+      return FewestFailures.of(stripes.stream().map(stripe -> stripe.holders(holder)).toList());
+    }
+  }
+
+  String text() {
+    var text = new StringBuilder();
+    text.append(
+        "s3://%s/%s%nversion %s, %s, %s%n"
+            .formatted(bucket, key, version, Amounts.bytes(bytes), storageClass));
+    restoredFrom.ifPresent(
+        from ->
+            text.append(
+                "restored: readable from %s until %s%n"
+                    .formatted(from, restoredUntil.orElseThrow())));
+    nextAction.ifPresent(
+        next ->
+            text.append(
+                "next lifecycle action: %s at %s by rule %s%n"
+                    .formatted(next.action(), next.at(), next.rule())));
+    if (inlineBytes > 0 || stripeCount == 0) {
+      text.append(Amounts.bytes(inlineBytes) + " are stored in the index, on all its replicas\n");
+    }
+    lostWith.ifPresent(failures -> text.append(redundancy(failures)));
+    stripes.stream().limit(MAX_PRINTED_STRIPES).forEach(one -> text.append(text(one)));
+    if (stripeCount > MAX_PRINTED_STRIPES) {
+      text.append(
+          "%n(%s more; --json shows the first %d)%n"
+              .formatted(
+                  Amounts.count(stripeCount - MAX_PRINTED_STRIPES, "stripe"), stripes.size()));
+    }
+    return text.toString();
+  }
+
+  private String redundancy(LostWith failures) {
+    int now = stripes.stream().mapToInt(Stripe::remainingRedundancy).min().orElseThrow();
+    if (failures.disks.count() == 0) {
+      return "LOST: too few shards are left, see below\n";
+    }
+    var state =
+        "%s: %s%n"
+            .formatted(
+                Amounts.count(stripeCount, "stripe"),
+                now < 0
+                    ? "CANNOT BE READ until offline disks are back"
+                    : "readable, and " + Amounts.count(now, "more disk") + " may fail now");
+    var disks = Amounts.count(failures.disks.count() - 1, "disk");
+    var fatalDisks = example(failures.disks, disk -> disk.substring(0, ID_CHARS));
+    if (hasLocalDisks) {
+      return state
+          + "survives the failure of any %s%nunreadable without, for example, %s%n"
+              .formatted(disks, fatalDisks);
+    }
+    return state
+        + "survives the failure of any %s, %s or %s%nunreadable without, for example, %s, or %s, or %s%n"
+            .formatted(
+                disks,
+                Amounts.count(failures.nodes.count() - 1, "node"),
+                Amounts.count(failures.azs.count() - 1, "AZ"),
+                fatalDisks,
+                example(failures.nodes, Function.identity()),
+                example(failures.azs, Function.identity()));
+  }
+
+  private static String example(FewestFailures failures, Function<String, String> name) {
+    return failures.sets().getFirst().stream().map(name).collect(Collectors.joining(" + "));
+  }
+
+  private String text(Stripe stripe) {
+    Map<String, String> byAz =
+        stripe.shards.stream()
+            .collect(
+                Collectors.groupingBy(
+                    shard -> hasLocalDisks ? "" : shard.az + ": ",
+                    TreeMap::new,
+                    Collectors.mapping(ObjectView::text, Collectors.joining(", "))));
+    return "%nstripe %s: %s%s, %s in %s, %s may be lost%n"
+            .formatted(
+                stripe.stripe,
+                Amounts.bytes(stripe.bytes),
+                stripe
+                    .compressedBytes
+                    .map(bytes -> " compressed to " + Amounts.bytes(bytes))
+                    .orElse(""),
+                stripe.scheme,
+                stripe.group,
+                Amounts.count(stripe.remainingRedundancy, "more shard"))
+        + byAz.entrySet().stream()
+            .map(az -> "  " + az.getKey() + az.getValue() + "\n")
+            .collect(Collectors.joining());
+  }
+
+  private static String text(Shard shard) {
+    var name = "shard " + shard.shard;
+    var onDisk = name + " on " + shard.disk.substring(0, ID_CHARS);
+    return switch (shard.state) {
+      case STORED -> onDisk;
+      case IMPLICIT -> name + " is all zero";
+      case MISSING, DAMAGED, OFFLINE -> onDisk + " " + shard.state.name();
+    };
+  }
+}

@@ -1,0 +1,2 @@
+/** The admin pages about encryption keys. */
+package ninebark.deploy.admin.keys;

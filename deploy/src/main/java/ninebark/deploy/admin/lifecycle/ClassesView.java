@@ -1,0 +1,63 @@
+package ninebark.deploy.admin.lifecycle;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.text.Table;
+import ninebark.storagenode.units.Amounts;
+
+/** The size of each storage class, as {@code GET /classes} returns it. */
+record ClassesView(List<StorageClass> classes) {
+  private static final int CHART_CHARS = 30;
+
+  /**
+   * @param name for INTELLIGENT_TIERING, with the tier
+   * @param diskBytes size of the shards; objects in the index have none
+   * @param refusal why uploads to this class are refused, if they are
+   */
+  record StorageClass(
+      String name,
+      Optional<String> scheme,
+      boolean compression,
+      boolean archive,
+      long versions,
+      long bytes,
+      long diskBytes,
+      long shards,
+      Optional<String> refusal) {}
+
+  String text() {
+    var table = new Table("class", "scheme", "versions", "data", "disk space", "share");
+    long all = classes.stream().mapToLong(StorageClass::bytes).sum();
+    for (var one : classes) {
+      int bar = all == 0 ? 0 : Math.round(CHART_CHARS * (one.bytes / (float) all));
+      table.row(
+          one.name,
+          one.scheme.orElse("-") + (one.compression ? ", zstd" : ""),
+          one.versions,
+          Amounts.bytes(one.bytes),
+          one.diskBytes == 0
+              ? "-"
+              : String.format(
+                  Locale.ROOT,
+                  "%s (x %.2f)",
+                  Amounts.bytes(one.diskBytes),
+                  one.diskBytes / (double) one.bytes),
+          "#".repeat(bar) + ".".repeat(CHART_CHARS - bar));
+    }
+    return table.text()
+        + "\n"
+        + "Disk space includes parity. The smallest objects are stored in the index and use none.\n"
+        + classes.stream()
+            .filter(one -> one.refusal.isPresent())
+            .collect(
+                Collectors.groupingBy(
+                    one -> one.refusal.get(),
+                    Collectors.mapping(StorageClass::name, Collectors.joining(", "))))
+            .entrySet()
+            .stream()
+            .map(refusal -> refusal.getValue() + ": " + refusal.getKey() + "\n")
+            .collect(Collectors.joining());
+  }
+}

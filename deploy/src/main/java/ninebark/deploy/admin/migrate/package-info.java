@@ -1,0 +1,2 @@
+/** The command {@code ninebark migrate} and the admin endpoints of origins. */
+package ninebark.deploy.admin.migrate;

@@ -1,0 +1,108 @@
+package ninebark.deploy.admin.recover;
+
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import ninebark.gateway.s3.backend.Limits;
+import ninebark.metadata.recovery.RecoveryResult;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The result of {@code ninebark recover index}, as JSON and as text. After a dry run, the index is
+ * not recovered.
+ */
+public record RecoverView(boolean recovered, RecoveryResult result) {
+
+  /**
+   * @param list true to name each object, false to count them
+   */
+  public String text(boolean list) {
+    var snapshotTime = result.snapshotTakenAt().truncatedTo(ChronoUnit.SECONDS);
+    var text =
+        new StringBuilder(
+            "%s from its snapshot of %s (%s), and from the recovery records of %s.%n"
+                .formatted(
+                    recovered
+                        ? "The index is recovered"
+                        : "Dry run, nothing was changed: the index can be recovered",
+                    snapshotTime,
+                    Amounts.bytes(result.snapshotBytes()),
+                    Amounts.count(result.shardCount(), "shard")));
+    result
+        .skippedSnapshots()
+        .forEach(reason -> text.append("A NEWER SNAPSHOT COULD NOT BE USED: " + reason + "\n"));
+    if (result.unreadableHeaderCount() > 0) {
+      text.append(
+          "%s unreadable; the other shards of their stripes were used%n"
+              .formatted(
+                  Amounts.count(
+                      result.unreadableHeaderCount(), "shard header is", "shard headers are")));
+    }
+    if (result.unreadableStripeCount() > 0) {
+      text.append(
+          "%s of the snapshot CANNOT BE READ: their objects were deleted later, or are lost. 'ninebark scrub status' will list the lost objects.%n"
+              .formatted(Amounts.count(result.unreadableStripeCount(), "stripe")));
+    }
+    append(text, "written after the snapshot and recovered", result.restored(), list);
+    append(text, "written after the snapshot and REFUSED by the index", result.refused(), true);
+    append(text, "incomplete or too old, and not recovered", result.incomplete(), list);
+    append(
+        text,
+        "recreated WITHOUT policy, lifecycle rules and other settings, because they are newer than"
+            + " the snapshot",
+        "bucket",
+        result.recreatedBuckets());
+    append(
+        text,
+        "open; if they were completed after the snapshot, complete them again",
+        "upload",
+        result.openUploads());
+    if (result.partitionCount() > 1) {
+      text.append(
+          """
+
+          The index had %d partitions, and the time above is that of their oldest snapshot. An object that was
+          renamed to another partition since has its old name, or both, unless that name was written again.
+          An object that was copied and then deleted since may be MISSING under both names, if it has up to
+          16 KiB or was copied in parts. Such parts are in an open upload: complete it, do not abort it.
+          """
+              .formatted(result.partitionCount()));
+    }
+    return text.append(
+            """
+
+            Changes after %s that only the index contained are LOST:
+              objects of up to %s: new ones are missing, and CHANGED ONES HAVE THEIR FORMER CONTENT,
+                without a mark, because only the index had the new one
+              deletions: deleted objects are back if their data still exists
+              copies and renames without new data, and changes of tags, locks and settings
+            Recovered versions have new version ids. Data that was not recovered stays on the disks until garbage
+            collection deletes it as unreferenced.
+            """
+                .formatted(snapshotTime, Amounts.bytes(Limits.INLINE_BYTES)))
+        .toString();
+  }
+
+  private static void append(
+      StringBuilder text, String state, List<RecoveryResult.Item> items, boolean list) {
+    long bytes = items.stream().mapToLong(RecoveryResult.Item::bytes).sum();
+    text.append(items.size() + " " + state + ", " + Amounts.bytes(bytes) + "\n");
+    if (list) {
+      items.forEach(
+          item ->
+              text.append(
+                  "  s3://%s/%s  %s  %s%n"
+                      .formatted(
+                          item.bucket(),
+                          item.key(),
+                          Amounts.bytes(item.bytes()),
+                          item.description())));
+    }
+  }
+
+  private static void append(StringBuilder text, String state, String what, List<String> names) {
+    if (!names.isEmpty()) {
+      text.append(Amounts.count(names.size(), what + " is", what + "s are") + " " + state + ":\n");
+      names.forEach(name -> text.append("  " + name + "\n"));
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package ninebark.deploy.admin.replicate;
+
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.deploy.admin.buckets.BucketPatterns;
+import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.deploy.admin.client.RefusedException;
+import ninebark.deploy.setup.credentials.AwsKeys;
+import ninebark.gateway.client.StoreAddress;
+import ninebark.gateway.remote.replication.OtherStore;
+import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.services.admin.AdminJson;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code ninebark replicate}: keeps copies of buckets in another store. */
+@Command(
+    name = "replicate",
+    description = "Keep copies of buckets in another Ninebark, for example at a second site.",
+    synopsisSubcommandLabel = "COMMAND")
+public final class ReplicateCommand extends CommandGroup {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private final Map<String, String> environment;
+
+  public ReplicateCommand() {
+    this(System.getenv());
+  }
+
+  /**
+   * @param environment the variables that may contain an access key of the other store
+   */
+  public ReplicateCommand(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  @Command(
+      name = "start",
+      description = {
+        "Copy buckets to another store, and from then on each change. Without --buckets, new"
+            + " buckets, users and their rights are copied too.",
+        "",
+        "Creates missing buckets there with their settings, and turns on versioning here and there."
+            + " Versions keep their ids, times, metadata, tags and locks. Run the same command at"
+            + " the other store to copy in both directions; then applications may write to both.",
+        "",
+        "With a bucket in the address, this makes a backup of all buckets in that one. Any store"
+            + " that speaks S3 can have it. 'ninebark restore --from' restores it.",
+        "",
+        "Examples:",
+        "  ninebark replicate start --to https://second.example.org:9000 --to-profile second",
+        "  ninebark replicate start --to https://s3.example.org/backup --to-profile b --encrypt",
+        ""
+      })
+  int start(
+      @Option(
+              names = "--to",
+              required = true,
+              paramLabel = "URL",
+              description =
+                  "Address of the other store's S3 endpoint, for a backup with /BUCKET or"
+                      + " /BUCKET/FOLDER.")
+          URI to,
+      @Option(
+              names = "--to-profile",
+              paramLabel = "NAME",
+              description =
+                  "Profile of the AWS CLI with an access key of the other store (default: the"
+                      + " variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default"
+                      + " profile).")
+          Optional<String> profile,
+      @Option(
+              names = "--encrypt",
+              description =
+                  "Encrypt the backup with the root key of this store, which restoring it needs.")
+          boolean isEncrypted,
+      @Option(
+              names = "--limit",
+              paramLabel = "SIZE[@HOURS]",
+              description =
+                  "The most bytes to send per second, such as 50MB, or 50MB@8-18 between 8 and 18"
+                      + " o'clock (default: no limit).")
+          Optional<String> limit,
+      @Mixin BucketPatterns buckets,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var address = StoreAddress.parse("--to", to);
+    if (isEncrypted && !address.hasBucket()) {
+      throw invalid("--encrypt is for backups: expected --to with a bucket");
+    }
+    var key = AwsKeys.require(environment, profile, "the other store", "--to-profile");
+    if (key.sessionToken().isPresent()) {
+      throw new IOException("found a temporary access key, expected a permanent one");
+    }
+    var store =
+        AdminJson.write(
+            new OtherStore(
+                address,
+                key.accessKeyId(),
+                key.secret(),
+                isEncrypted,
+                limit.isPresent() ? bandwidth(limit.get()) : Bandwidth.UNLIMITED,
+                buckets.areAll()));
+    var differences = new LinkedHashSet<String>();
+    boolean isComplete = true;
+    for (var bucket : select(buckets, state(server))) {
+      try {
+        var started =
+            server.fetch(
+                client ->
+                    client.sendSecrets(
+                        ReplicationPages.START,
+                        Map.of(ReplicationPages.BUCKET, bucket),
+                        store,
+                        TIMEOUT),
+                ReplicationView.class);
+        report("bucket " + bucket + ": is being copied");
+        started.omitted().forEach(setting -> report("  not copied: " + setting));
+        differences.addAll(started.differences());
+      } catch (RefusedException refused) {
+        // The others can still be copied.
+        report("not copied: " + refused.getMessage());
+        isComplete = false;
+      }
+    }
+    differences.forEach(this::report);
+    if (!isComplete) {
+      return ExitCode.SOFTWARE;
+    }
+    print("'ninebark replicate status' shows what still has to be copied.\n");
+    return ExitCode.OK;
+  }
+
+  private Bandwidth bandwidth(String text) {
+    try {
+      return Bandwidth.parse(text);
+    } catch (IllegalArgumentException malformed) {
+      throw invalid("--limit: " + malformed.getMessage());
+    }
+  }
+
+  private static ReplicationView state(AdminOptions server)
+      throws IOException, InterruptedException {
+    return server.fetch(to -> to.query(ReplicationPages.STATE, Map.of()), ReplicationView.class);
+  }
+
+  private static List<String> select(BucketPatterns patterns, ReplicationView view)
+      throws IOException {
+    var all = view.buckets().stream().map(ReplicationView.Row::bucket).distinct().toList();
+    var selected = patterns.select(all);
+    if (selected.isEmpty()) {
+      throw new IOException("found no bucket that matches " + patterns);
+    }
+    return selected;
+  }
+
+  @Command(name = "stop", description = "Copy no more changes. The copies stay.")
+  int stop(
+      @Option(
+              names = "--to",
+              paramLabel = "URL",
+              description = "Only end the copies to this address (default: to all).")
+          Optional<URI> to,
+      @Mixin BucketPatterns buckets,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var endpoint = to.isPresent() ? StoreAddress.parse("--to", to.get()).endpoint() + "" : "";
+    var copied = state(server).replicated();
+    if (copied.buckets().isEmpty()) {
+      print(copied.text());
+      return ExitCode.OK;
+    }
+    for (var bucket : select(buckets, copied)) {
+      var _ =
+          server.send(
+              admin ->
+                  admin.command(
+                      ReplicationPages.STOP,
+                      Map.of(
+                          ReplicationPages.BUCKET, bucket, ReplicationPages.ENDPOINT, endpoint)));
+      report("bucket " + bucket + ": is no longer copied");
+    }
+    return ExitCode.OK;
+  }
+
+  @Command(name = "status", description = "Show how far the copies are behind.")
+  int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return server.print(
+        to -> to.query(ReplicationPages.STATE, Map.of()),
+        ReplicationView.class,
+        ReplicationView::text);
+  }
+}

@@ -1,0 +1,180 @@
+package ninebark.deploy.admin.replicate;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.events.feed.ConsumerState;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.remote.replication.CopiedBuckets;
+import ninebark.gateway.remote.replication.CopiedIdentities;
+import ninebark.gateway.remote.replication.CopiedSettings;
+import ninebark.gateway.remote.replication.CopyReports;
+import ninebark.gateway.remote.replication.OtherStore;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminPage.Request;
+import ninebark.gateway.services.admin.AdminPage.Response;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.snapshot.SnapshotNames;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The admin pages about copies of buckets in other stores. Threads: safe.
+ *
+ * <ul>
+ *   <li>{@code GET /replication}: all buckets, with the state of their copies
+ *   <li>{@code POST /replication/start?bucket=}: copies a bucket to the {@link OtherStore} in the
+ *       request body
+ *   <li>{@code POST /replication/stop?bucket=}: ends that
+ * </ul>
+ *
+ * @param buckets starts and ends the copies
+ * @param identities copies users and their rights
+ */
+public record ReplicationPages(
+    Index index, CopiedBuckets buckets, CopiedIdentities identities, InstantSource clock) {
+  static final String STATE = "/replication";
+  static final String START = "/replication/start";
+  static final String STOP = "/replication/stop";
+  static final String BUCKET = "bucket";
+  static final String ENDPOINT = "endpoint";
+
+  private static final int BUCKETS_PAGE = 1_000;
+
+  public Map<String, AdminPage> pages() {
+    return Map.of(
+        STATE,
+        AdminPage.get(AdminAction.GET_STATUS, _ -> Response.json(state())),
+        START,
+        // The other store gets all secret keys.
+        AdminPage.post(AdminAction.EXPORT_IDENTITIES, this::start),
+        STOP,
+        AdminPage.post(AdminAction.MANAGE_ORIGINS, this::stop));
+  }
+
+  private ReplicationView state() throws IOException {
+    var rows = new ArrayList<ReplicationView.Row>();
+    var state = CopyReports.read(index);
+    var from = new BucketId(0);
+    List<Bucket> page;
+    do {
+      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
+      for (var bucket : page) {
+        from = new BucketId(bucket.id().value() + 1);
+        if (!bucket.name().equals(SnapshotNames.BUCKET)) {
+          rows.addAll(rows(bucket, state));
+        }
+      }
+    } while (page.size() == BUCKETS_PAGE);
+    return new ReplicationView(
+        rows, userRows(state.users()), Arrivals.read(index, clock.instant()), List.of(), List.of());
+  }
+
+  private List<ReplicationView.Row> rows(Bucket bucket, CopyReports.State state)
+      throws IOException {
+    var name = bucket.name().value();
+    var rows = new ArrayList<ReplicationView.Row>();
+    if (bucket.isReplicated()) {
+      for (var copy :
+          ConsumerState.of(
+              bucket, ChangeFeed::isReplication, state.failures(), index, clock.instant())) {
+        var settings = CopiedSettings.missing(index, bucket, copy.consumer());
+        rows.add(
+            new ReplicationView.Row(
+                name,
+                Optional.of(copy.consumer()),
+                copy.waiting().map(objects -> objects + settings.waiting()),
+                copy.delaySeconds(),
+                state.refused().getOrDefault(CopyReports.key(bucket.id(), copy.consumer()), 0L),
+                copy.failure().or(settings::refused)));
+      }
+    }
+    if (rows.isEmpty()) {
+      rows.add(
+          new ReplicationView.Row(name, Optional.empty(), Optional.of(0L), 0, 0, Optional.empty()));
+    }
+    return rows;
+  }
+
+  private List<ReplicationView.Row> userRows(List<CopiedIdentities.State> states)
+      throws IOException {
+    long newest = identities.newestEpoch();
+    return states.stream()
+        .map(
+            state ->
+                new ReplicationView.Row(
+                    "",
+                    Optional.of(state.arn()),
+                    state.epoch() == 0
+                        ? Optional.empty()
+                        : Optional.of(Math.max(0, newest - state.epoch())),
+                    state
+                        .failure()
+                        .map(each -> Duration.between(each.since(), clock.instant()).toSeconds())
+                        .orElse(0L),
+                    0,
+                    state.failure().map(ChangeSender.Failure::reason).or(state::difference)))
+        .toList();
+  }
+
+  private Response start(Request request) throws IOException {
+    OtherStore other;
+    try {
+      other = AdminJson.read(request.document(), OtherStore.class);
+    } catch (JacksonException invalid) {
+      // The cause may quote the secret.
+      return Response.error(400, "the request body is not valid");
+    }
+    var bucket = bucket(request);
+    if (bucket.isEmpty()) {
+      return Response.error(404, "there is no such bucket");
+    }
+    try {
+      var started = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
+      return Response.json(
+          new ReplicationView(
+              rows(bucket(request).orElseThrow(), CopyReports.read(index)),
+              List.of(),
+              List.of(),
+              started.omitted(),
+              started.differences()));
+    } catch (S3Exception refused) {
+      return refused(bucket.get(), refused.message());
+    } catch (IOException failed) {
+      return refused(bucket.get(), failed.getMessage());
+    }
+  }
+
+  private static Response refused(Bucket bucket, String reason) {
+    return Response.error(409, "bucket %s: %s".formatted(bucket.name(), reason));
+  }
+
+  private Response stop(Request request) throws IOException {
+    var bucket = bucket(request);
+    if (bucket.isEmpty()) {
+      return Response.error(404, "there is no such bucket");
+    }
+    buckets.stop(bucket.get(), request.parameter(ENDPOINT).orElse(""));
+    return Response.json(
+        new ReplicationView(
+            rows(bucket(request).orElseThrow(), CopyReports.read(index)),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of()));
+  }
+
+  private Optional<Bucket> bucket(Request request) throws IOException {
+    return index.findBucket(request.parameter(BUCKET).orElse(""));
+  }
+}

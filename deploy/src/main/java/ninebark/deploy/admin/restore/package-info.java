@@ -1,0 +1,2 @@
+/** The command {@code ninebark restore}: from a backup, or from earlier versions. */
+package ninebark.deploy.admin.restore;

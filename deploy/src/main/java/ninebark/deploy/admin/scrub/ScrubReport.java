@@ -1,0 +1,137 @@
+package ninebark.deploy.admin.scrub;
+
+import java.time.Instant;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.text.Table;
+import ninebark.scrubber.journal.CheckTally.Count;
+import ninebark.storagenode.units.Amounts;
+
+/** Formats the state of scrubbing, repair and the consistency check for people. */
+final class ScrubReport {
+  private final ScrubView view;
+  private final Instant now;
+
+  private ScrubReport(ScrubView view) {
+    this.view = view;
+    now = view.at();
+  }
+
+  static String of(ScrubView view) {
+    var report = new ScrubReport(view);
+    return report.pause()
+        + report.disks()
+        + "\nindex files        "
+        + report.index()
+        + "\nrepair             "
+        + report.repair()
+        + "\nconsistency check  "
+        + report.check()
+        + "\n"
+        + report.lost();
+  }
+
+  private String pause() {
+    return view.pausedUntil()
+        .map(
+            until ->
+                "Scrubbing is paused for %s; to continue now: 'ninebark scrub resume'%n%n"
+                    .formatted(Amounts.span(now, until)))
+        .orElse("");
+  }
+
+  private String disks() {
+    var table =
+        new Table("disk", "state", "data", "speed", "scrub pass", "all data read within", "damage");
+    for (var disk : view.disks()) {
+      table.row(
+          disk.disk().substring(0, 8),
+          disk.state().description(),
+          Amounts.bytes(disk.heldBytes()),
+          Amounts.bytes(disk.bytesPerSecond()) + "/s",
+          disk.done()
+              ? "done " + Amounts.span(disk.finish(), now) + " ago"
+              : "%d %%, due in %s"
+                  .formatted(
+                      Math.min(99, 100 * disk.checkedBytes() / Math.max(1, disk.heldBytes())),
+                      Amounts.span(now, disk.finish())),
+          Amounts.span(disk.oldestUnverified(), now),
+          disk.damaged() == 0 ? "none" : disk.damaged() + " REPAIRED OR IN REPAIR");
+    }
+    return table.text();
+  }
+
+  private String index() {
+    var index = view.index();
+    if (index.finished().isEmpty()) {
+      return "not read since the start of this server";
+    }
+    return "%s read %s ago, %s"
+        .formatted(
+            Amounts.bytes(index.checkedBytes()),
+            Amounts.span(index.finished().get(), now),
+            index.damage().isEmpty()
+                ? "no damage"
+                : "DAMAGED ('ninebark status' says what to do): "
+                    + String.join("; ", index.damage()));
+  }
+
+  private String repair() {
+    var repair = view.repair();
+    var waiting =
+        repair.waitingByRemainingRedundancy().entrySet().stream()
+            .map(
+                entry ->
+                    "%s that can lose %d more shards"
+                        .formatted(Amounts.count(entry.getValue(), "stripe"), entry.getKey()))
+            .collect(Collectors.joining(", "));
+    return (waiting.isEmpty()
+            ? "nothing to repair"
+            : "waiting: "
+                + waiting
+                + repair
+                    .oldest()
+                    .map(since -> ", the oldest for " + Amounts.span(since, now))
+                    .orElse(""))
+        + "; %s repaired since the start%s%s"
+            .formatted(
+                Amounts.count(repair.repairedShards(), "shard"),
+                repair.offlineDisks() == 0
+                    ? ""
+                    : "; %s offline, %d of them failed"
+                        .formatted(
+                            Amounts.count(repair.offlineDisks(), "disk"), repair.failedDisks()),
+                repair.networkEvent()
+                    ? "; suspended: many disks went offline at once, see 'ninebark status'"
+                    : "");
+  }
+
+  private String check() {
+    return view.check()
+            .finished()
+            .map(
+                last ->
+                    "%s ago: %s with %s, %d lost; %s missing, %d misplaced; %s unreferenced and deleted"
+                        .formatted(
+                            Amounts.span(last.ended().orElse(now), now),
+                            Amounts.count(last.counts().get(Count.REFERENCED_STRIPES), "stripe"),
+                            Amounts.bytes(last.counts().get(Count.REFERENCED_BYTES)),
+                            last.counts().get(Count.LOST_STRIPES),
+                            Amounts.count(last.counts().get(Count.MISSING_SHARDS), "shard"),
+                            last.counts().get(Count.MISPLACED_SHARDS),
+                            Amounts.bytes(last.counts().get(Count.ORPHAN_BYTES))))
+            .orElse("not completed yet")
+        + (view.check().running().isEmpty() ? "" : "; the next one is running");
+  }
+
+  private String lost() {
+    return view.check().lost().stream()
+        .map(
+            lost ->
+                "LOST  %s, stripe %s of %s%n"
+                    .formatted(
+                        lost.object().orElse("unknown object"),
+                        lost.stripe(),
+                        Amounts.bytes(lost.bytes())))
+        .collect(Collectors.joining());
+  }
+}

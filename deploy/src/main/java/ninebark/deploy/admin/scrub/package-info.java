@@ -1,0 +1,2 @@
+/** The admin pages and the command about scrubbing, repair and the consistency check. */
+package ninebark.deploy.admin.scrub;

@@ -1,0 +1,282 @@
+package ninebark.deploy.admin.status;
+
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ninebark.deploy.admin.status.Finding.Level;
+import ninebark.storagenode.DiskFault;
+
+/**
+ * The texts of all findings: what was found, and the next step. Words in braces are examples of
+ * what is filled in. {@code deploy/docs/operations/FIRST-AID.md} is generated from these texts.
+ */
+enum FindingText {
+  INDEX_OFFLINE(
+      Level.CRITICAL,
+      "the index does not respond: {no leader}",
+      "start the index replicas that are offline: a majority must run"),
+  INDEX_DAMAGED(
+      Level.CRITICAL,
+      "a file of the index is damaged: {000012.sst}",
+      "{restart the server: it restores the index from its mirror}"),
+  INDEX_FULL(
+      Level.CRITICAL,
+      "nothing can be stored: {the device of the index is full}",
+      "delete objects, or free space on the device"),
+  INDEX_REPLICA_OFFLINE(
+      Level.WARNING,
+      "index replica {index-2} has not responded for {5 min}{; if one more fails, the store stops}",
+      "start it; to replace it, see 'ninebark index move --help'"),
+  PARTITION_REPLICA_OFFLINE(
+      Level.WARNING,
+      "partition {1} of the index lacks its replica on {index-2}",
+      "wait, and stop no other replica: it is repaired from the others; if that lasts, read its log"),
+  PARTITION_BUSY(
+      Level.WARNING,
+      "partition {1} of the index {has too much load: 12000 of 10000 requests/s}",
+      "wait: it is split automatically if that lasts; the requests for a hot key must be spread"
+          + " over more keys"),
+  DATA_FOLDER_UNUSABLE(
+      Level.WARNING,
+      "the data folder {/srv/data} cannot be used, its index is on another drive",
+      "repair or replace the drive of the data folder, then restart the server"),
+  INDEX_MIRRORS_MISSING(
+      Level.WARNING,
+      "{1 mirror of the index is} being created",
+      "wait, and remove no disk before this is done"),
+  INDEX_WITHOUT_MIRROR(
+      Level.WARNING,
+      "the index has no mirror, because its drive has too little free space: damage to its files"
+          + " would lose objects",
+      "delete objects, or enlarge the drive"),
+  ONE_DRIVE(
+      Level.OK,
+      "all data is on one drive, also the index and its mirror",
+      "nothing, if it is a RAID that mirrors; otherwise copy the data elsewhere, or move to several"
+          + " drives: see deploy/docs/operations/DISKS.md"),
+
+  OBJECTS_LOST(
+      Level.CRITICAL,
+      "{3 stripes are} lost: too few shards are left",
+      "see which objects: 'ninebark scrub status'; bring back the disks that held them"),
+  OBJECTS_UNREADABLE(
+      Level.CRITICAL,
+      "some objects in {STANDARD} may be unreadable: too many disks are missing",
+      "bring back the offline disks, and wait for those that are being restored"),
+  NO_REDUNDANCY(
+      Level.CRITICAL,
+      "some objects in {STANDARD} become unreadable if one more disk fails",
+      "{bring back the offline disks; missing shards are being repaired}"),
+  UPLOADS_FAIL(
+      Level.CRITICAL,
+      "uploads to {STANDARD} fail: no placement group has the necessary {5} disks that take writes",
+      "bring back the offline disks; on full disks, delete objects"),
+  REQUESTS_FAIL(
+      Level.CRITICAL,
+      "{7 requests} failed in the last two minutes, the last one because: {the disk is full}",
+      "see the log of this gateway"),
+  LESS_REDUNDANCY(
+      Level.WARNING,
+      "some objects in {STANDARD} survive only {1} of {2} disk failures now",
+      "{wait: missing shards are repaired automatically, or return with their disks}"),
+  AZ_NEEDED(
+      Level.WARNING,
+      "if {az-2} fails now, some objects become unreadable",
+      "{wait, and stop nothing there: data is repaired and spread again automatically}"),
+  SHARDS_MISSING(Level.WARNING, "{4 stripes miss} a shard", "wait: they are being repaired"),
+
+  /** Has a remedy for each {@link DiskFault}. */
+  DISK_FAULTY(Level.WARNING, "disk {/mnt/d1 (/dev/sdb1)} {is offline}: {reason}{}", "{remedy}"),
+  DISK_OFFLINE(
+      Level.WARNING,
+      "disk {15c947ac} is offline",
+      "put it back and restart its {node}; if it will not return: 'ninebark disk fail {15c947ac}'"),
+  DISK_WRITE_FAILED(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} failed a write: it takes no new data until a test write succeeds",
+      "check the device and its cables; to replace it: 'ninebark disk replace {/mnt/d1}'"),
+  DISK_FULL(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} is full and takes no writes",
+      "delete objects or add disks"),
+  DISK_ALMOST_FULL(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} is {90} % full",
+      "delete objects or add disks: a full disk takes no writes"),
+  DISK_TAKEN_OVER(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} has failed; other disks have taken over its data",
+      "remove it: 'ninebark disk remove {/mnt/d1}'"),
+  DISK_FAILED(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} has failed, and no other disk can take over its data{}",
+      "replace the drive: 'ninebark disk replace {/mnt/d1}'"),
+  DISK_OF_NODE_FAILED(
+      Level.WARNING,
+      "disk {15c947ac of node-1 in az-1} has failed, and no other disk can take over its data in"
+          + " {8 placement groups} without surviving fewer failures",
+      "add a disk or a node in {az-1}"),
+  DISKS_RESTORED(
+      Level.WARNING,
+      "{disk /mnt/d1 (/dev/sdb1) is} being restored: {2 GiB} of about {7 GiB}{, ready in about 40"
+          + " s}",
+      "wait, and remove no other disk before this is done"),
+  REPAIR_WAITS(
+      Level.WARNING,
+      "repair waits for the offline disks: so many may return together",
+      "check {their mounts and cables; if they will not return, run 'ninebark disk fail'} for"
+          + " each"),
+  REPAIR_SUSPENDED(
+      Level.WARNING,
+      "repair is suspended for some minutes: the disks that went offline may return together",
+      "check their mounts and cables; if they have failed, run 'ninebark disk fail' for each"),
+  NODE_OFFLINE(
+      Level.WARNING,
+      "node {node-1} with {4 disks} is offline: {connection refused}",
+      "start it; if it will not return: 'ninebark node fail {node-1}'"),
+  NODE_NOT_JOINED(
+      Level.WARNING,
+      "node {node-9} of the configuration is offline and has not joined yet",
+      "start it: its disks join automatically"),
+
+  KEY_SERVICE_FAILS(
+      Level.CRITICAL,
+      "the key service does not decrypt the root key: {access denied}",
+      "check 'key-service' in the configuration, and the rights of its credentials"),
+  ROOT_KEY_NOT_SAVED(
+      Level.WARNING,
+      "this gateway cannot save the newest version of the root key",
+      "make the file root.key writable, or append the version to NINEBARK_ROOT_KEY, within 30 days"
+          + " after the rotation"),
+  KEY_DELETION(
+      Level.WARNING,
+      "{KMS key photos is deleted in 5 d}",
+      "to keep it: 'aws kms cancel-key-deletion --key-id KEY'"),
+  ROOT_KEY_WITHOUT_COPY(
+      Level.OK,
+      "there is no copy of the root key, without which the data cannot be read",
+      "ninebark keys backup FILE"),
+  CERTIFICATE_EXPIRED(
+      Level.CRITICAL,
+      "the TLS certificate has expired: clients refuse to connect",
+      "renew it; the server uses changed files without a restart"),
+  CERTIFICATE_EXPIRES(
+      Level.WARNING,
+      "the TLS certificate expires in {9 d}",
+      "renew it; the server uses changed files without a restart"),
+
+  QUOTA_ALMOST_FULL(
+      Level.WARNING,
+      "{bucket photos} uses {95 %} of its quota{}",
+      "delete objects, or raise the quota; see 'ninebark quota show'"),
+  CLOCK_JUMPED(
+      Level.WARNING,
+      "the clock jumped ahead by {30 d}: for an hour, nothing is deleted because of its age",
+      "if the store was not stopped for that long, correct the clock of this machine"),
+  SCRUB_LATE(
+      Level.WARNING,
+      "scrubbing is late: some data was not read for {20 d}",
+      "see which disks: 'ninebark scrub status'"),
+  LIFECYCLE_LATE(
+      Level.WARNING,
+      "lifecycle actions are late by {3 d}",
+      "see which buckets: 'ninebark lifecycle status'"),
+  AUDIT_FAILS(
+      Level.WARNING,
+      "the audit log cannot be written, so its events are lost: {no space left}",
+      "free space in the folder 'audit' of the data folder, or repair its drive"),
+  AUDIT_COPY_FAILS(
+      Level.WARNING,
+      "the audit log cannot be copied: {connection refused}",
+      "repair or correct the destination; the waiting lines are sent then"),
+  NOTIFICATIONS_FAIL(
+      Level.WARNING,
+      "notifications of {bucket photos} to {arn:minio:sqs::thumbnails:webhook} fail for {5 min}:"
+          + " {connection refused}{}",
+      "repair the receiver, or correct its address in the configuration; all changes are sent"
+          + " then"),
+  REPLICATION_FAILS(
+      Level.WARNING,
+      "changes of {bucket photos} are not copied to {arn:minio:replication::other-9000:photos}"
+          + " since {5 min}: {connection refused}{}",
+      "repair the connection or the other store; all changes are copied then"),
+  DELIVERY_REFUSED(
+      Level.WARNING,
+      "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",
+      "correct the policy of the target bucket; if lines are dropped, limit the rate of the account"),
+  MIGRATING(
+      Level.OK,
+      "the migration of {a bucket} from another store is not finished: {photos}",
+      "ninebark migrate, then ninebark migrate finish");
+
+  private static final Pattern HOLE = Pattern.compile("\\{([^}]*)}");
+
+  private final Level level;
+  private final String what;
+  private final String remedy;
+
+  FindingText(Level level, String what, String remedy) {
+    this.level = level;
+    this.what = what;
+    this.remedy = remedy;
+  }
+
+  /**
+   * Returns the finding with these values for the words in braces, first those of what was found,
+   * then those of the remedy.
+   */
+  Finding with(Object... values) {
+    long holes = HOLE.matcher(what).results().count();
+    if (values.length != holes + HOLE.matcher(remedy).results().count()) {
+      throw new IllegalArgumentException(this + ": found " + values.length + " values");
+    }
+    return new Finding(level, fill(what, values, 0), fill(remedy, values, (int) holes));
+  }
+
+  private static String fill(String text, Object[] values, int from) {
+    int next = from;
+    var filled = new StringBuilder();
+    var hole = HOLE.matcher(text);
+    while (hole.find()) {
+      hole.appendReplacement(filled, Matcher.quoteReplacement(values[next++].toString()));
+    }
+    return hole.appendTail(filled).toString();
+  }
+
+  /** Returns the finding with its example values. */
+  Finding example() {
+    return new Finding(
+        level, HOLE.matcher(what).replaceAll("$1"), HOLE.matcher(remedy).replaceAll("$1"));
+  }
+
+  /**
+   * Returns the next step for a disk with a fault.
+   *
+   * @param disk its name in commands
+   * @param folder on the machine of the disk
+   */
+  static String remedy(DiskFault fault, String disk, String folder) {
+    var replace = "'ninebark disk replace " + disk + "'";
+    var orReplace = "; to replace the drive: " + replace;
+    return switch (fault) {
+      case REPLACED ->
+          "continue with %s, or use the old drive again: 'ninebark disk replace %s --keep'"
+              .formatted(replace, disk);
+      case CLOSING -> "wait a moment, then continue with " + replace;
+      case OCCUPIED -> "empty it, or create a new file system there";
+      case MISSING -> "mount it again" + orReplace;
+      case CHANGED -> "restore its latest content" + orReplace;
+      case UNREADABLE ->
+          "give the folder to the server's user, for an installed service: 'sudo chown ninebark: %s'"
+                  .formatted(folder)
+              + orReplace;
+      case READ_ONLY -> "check the kernel log, then mount it writable" + orReplace;
+      case IO_ERROR, STALLED, SLOW -> "check the device and its cables" + orReplace;
+    };
+  }
+
+  /** Returns the level as {@code status} prints it. */
+  static String label(Level level) {
+    return level == Level.OK ? "NOTE" : level.name().toUpperCase(Locale.ROOT);
+  }
+}

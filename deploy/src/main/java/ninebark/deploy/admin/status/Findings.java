@@ -1,0 +1,508 @@
+package ninebark.deploy.admin.status;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.quota.QuotaUse;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.placement.FailedDisks;
+import ninebark.storagenode.units.Amounts;
+
+/** Derives from a snapshot what an operator should know, and the command that helps. Pure. */
+final class Findings {
+  /** A disk this full is reported before it refuses writes. */
+  private static final int ALMOST_FULL_PERCENT = 85;
+
+  /** A quota that is used more than this is reported before writes are refused. */
+  private static final double ALMOST_FULL_QUOTA = 0.9;
+
+  /** Lifecycle rules are applied once a day, so an action is late after two. */
+  private static final Duration LIFECYCLE_LATE = Duration.ofDays(2);
+
+  /** Tools that renew certificates do so weeks before, so this means that one has failed. */
+  private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
+
+  private static final int SHOWN_BUCKETS = 5;
+
+  /** In a larger store, other disks can take over the data of an offline one. */
+  private static final int SMALL_STORE_DISKS = 64;
+
+  private final StatusSnapshot snapshot;
+  private final Map<StripeKind, GroupTolerance> kinds;
+  private final List<Finding> found = new ArrayList<>();
+
+  private Findings(StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
+    this.snapshot = snapshot;
+    this.kinds = kinds;
+  }
+
+  static List<Finding> of(StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
+    var all = new Findings(snapshot, kinds);
+    // Causes stand before their consequences; the sort keeps that order within a level.
+    all.index();
+    snapshot.map().disks().forEach(all::disk);
+    all.offlineDisks();
+    all.restorations();
+    all.trouble();
+    all.partitions();
+    all.quotas();
+    all.keys();
+    all.migrating();
+    kinds.values().forEach(all::redundancy);
+    if (!snapshot.hasLocalDisks()) {
+      all.azFailures();
+    }
+    all.repair();
+    all.lateWork();
+    all.found.sort(Comparator.comparing(Finding::level).reversed());
+    return List.copyOf(all.found);
+  }
+
+  private void report(FindingText text, Object... values) {
+    found.add(text.with(values));
+  }
+
+  private void index() {
+    switch (snapshot.replicas()) {
+      case Replicas.Single(var mirrors, var failedFolder) -> {
+        failedFolder.ifPresent(folder -> report(FindingText.DATA_FOLDER_UNUSABLE, folder));
+        // This process responds, so its index does.
+        if (mirrors.missingCount() > 0) {
+          report(
+              FindingText.INDEX_MIRRORS_MISSING,
+              Amounts.count(
+                  mirrors.missingCount(), "mirror of the index is", "mirrors of the index are"));
+        }
+        if (!mirrors.isMirrored()) {
+          report(FindingText.INDEX_WITHOUT_MIRROR);
+        } else if (!mirrors.hasOtherDevices()) {
+          report(FindingText.ONE_DRIVE);
+        }
+      }
+      case Replicas.Unavailable(var reason) -> report(FindingText.INDEX_OFFLINE, reason);
+      case Replicas.Reported reported -> {
+        var partitions = snapshot.trouble().partitions();
+        for (var partition : partitions) {
+          if (partition.number() == 0) {
+            continue;
+          }
+          for (var silent : reported.silentIn(partition)) {
+            report(FindingText.PARTITION_REPLICA_OFFLINE, partition.number(), silent);
+          }
+          if (!reported.of(partition).hasMajority()) {
+            report(
+                FindingText.INDEX_OFFLINE,
+                "partition %d needs a majority of %s"
+                    .formatted(partition.number(), partition.replicas()));
+          }
+        }
+        for (var one : reported.all()) {
+          if (!one.isOnline()) {
+            report(
+                FindingText.INDEX_REPLICA_OFFLINE,
+                one.name(),
+                Amounts.span(one.silence()),
+                reported.groups(partitions).anyMatch(Replicas.Reported::isCritical)
+                    ? "; if one more fails, the store stops"
+                    : "");
+          }
+        }
+      }
+    }
+    for (var damage : snapshot.work().indexDamage()) {
+      report(
+          FindingText.INDEX_DAMAGED,
+          damage,
+          snapshot.replicas() instanceof Replicas.Single
+              ? "restart the server: it restores the index from its mirror"
+              : "wait: this replica is repaired from the others");
+    }
+  }
+
+  private void disk(DiskLocation place) {
+    var status = snapshot.disk(place.disk()).status();
+    if (!status.state().isSound() && snapshot.map().failed().contains(place.disk())) {
+      failed(place);
+    } else if (status.fault().isPresent()) {
+      boolean isOffline = status.state() == DiskState.OFFLINE;
+      report(
+          FindingText.DISK_FAULTY,
+          name(place),
+          isOffline ? "is offline" : "takes no writes",
+          status.fault().get().description(),
+          isOffline ? mayFailNow() : "",
+          FindingText.remedy(status.fault().get(), selector(place), place.drive().folder()));
+    } else {
+      switch (status.state()) {
+        case OFFLINE -> {
+          // Reported once for each node.
+        }
+        case SUSPECT -> report(FindingText.DISK_WRITE_FAILED, name(place), selector(place));
+        case FULL -> report(FindingText.DISK_FULL, name(place));
+        case UP ->
+            fillPercent(status)
+                .filter(percent -> percent >= ALMOST_FULL_PERCENT)
+                .ifPresent(percent -> report(FindingText.DISK_ALMOST_FULL, name(place), percent));
+      }
+    }
+  }
+
+  /** Returns the number of disks that may still fail, for the only warning of a single server. */
+  private String mayFailNow() {
+    int left =
+        kinds.values().stream().mapToInt(GroupTolerance::remainingRedundancy).min().orElse(0);
+    return snapshot.hasLocalDisks() && left > 0
+        ? "; " + Amounts.count(left, "more disk") + " may fail"
+        : "";
+  }
+
+  /** Returns true if a disk is offline, given up or being restored, and reported for that. */
+  private boolean isDiskReported() {
+    return !snapshot.restorations().isEmpty()
+        || snapshot.map().disks().stream().anyMatch(place -> !snapshot.isReadable(place.disk()));
+  }
+
+  /** Returns true if other disks take over the data of those that are offline for long. */
+  private boolean isTakenOver() {
+    return snapshot.map().disks().size() > SMALL_STORE_DISKS
+        || snapshot.map().disks().stream()
+            .map(DiskLocation::disk)
+            .filter(disk -> !snapshot.isReadable(disk))
+            .allMatch(
+                disk -> FailedDisks.isReplaceable(snapshot.map(), disk, snapshot::isWritable));
+  }
+
+  private void failed(DiskLocation place) {
+    long groups =
+        snapshot.map().groups().stream()
+            .filter(group -> group.disks().contains(place.disk()))
+            .count();
+    if (groups == 0) {
+      report(FindingText.DISK_TAKEN_OVER, name(place), selector(place));
+    } else if (snapshot.hasLocalDisks()) {
+      report(FindingText.DISK_FAILED, name(place), mayFailNow(), selector(place));
+    } else {
+      report(
+          FindingText.DISK_OF_NODE_FAILED,
+          name(place),
+          Amounts.count(groups, "placement group"),
+          place.az());
+    }
+  }
+
+  private void offlineDisks() {
+    Map<String, List<DiskLocation>> offline = new TreeMap<>();
+    for (var place : snapshot.map().disks()) {
+      var status = snapshot.disk(place.disk()).status();
+      if (status.state() == DiskState.OFFLINE
+          && status.fault().isEmpty()
+          && !snapshot.map().failed().contains(place.disk())) {
+        offline.computeIfAbsent(place.node(), _ -> new ArrayList<>()).add(place);
+      }
+    }
+    offline.forEach(
+        (node, places) -> {
+          var reason = Optional.ofNullable(snapshot.nodesOffline().get(node));
+          if (reason.isPresent()) {
+            report(
+                FindingText.NODE_OFFLINE,
+                node,
+                Amounts.count(places.size(), "disk"),
+                reason.get(),
+                node);
+          } else {
+            for (var place : places) {
+              report(
+                  FindingText.DISK_OFFLINE,
+                  name(place),
+                  snapshot.hasLocalDisks() ? "server" : "node",
+                  selector(place));
+            }
+          }
+        });
+    var unused = new TreeSet<>(snapshot.nodesOffline().keySet());
+    snapshot.map().disks().forEach(place -> unused.remove(place.node()));
+    unused.forEach(node -> report(FindingText.NODE_NOT_JOINED, node));
+  }
+
+  /** Reports replaced disks, and disks that take over the data of failed ones. */
+  private void restorations() {
+    var all = snapshot.restorations();
+    if (all.isEmpty()) {
+      return;
+    }
+    var places =
+        snapshot.map().disks().stream().filter(place -> all.containsKey(place.disk())).toList();
+    var left = all.values().stream().map(DiskRestoration::secondsLeft).toList();
+    report(
+        FindingText.DISKS_RESTORED,
+        places.size() == 1
+            ? "disk " + name(places.getFirst()) + " is"
+            : places.size() + " disks are",
+        Amounts.bytes(all.values().stream().mapToLong(DiskRestoration::restoredBytes).sum()),
+        Amounts.bytes(all.values().stream().mapToLong(DiskRestoration::expectedBytes).sum()),
+        left.contains(Optional.<Long>empty())
+            ? ""
+            : ", ready in about "
+                + Amounts.span(
+                    Duration.ofSeconds(
+                        left.stream().mapToLong(Optional::orElseThrow).max().orElse(0))));
+  }
+
+  private void trouble() {
+    var trouble = snapshot.trouble();
+    trouble.indexShortage().ifPresent(reason -> report(FindingText.INDEX_FULL, reason));
+    trouble
+        .requests()
+        .ifPresent(
+            failed ->
+                report(
+                    FindingText.REQUESTS_FAIL,
+                    Amounts.count(failed.count(), "request"),
+                    failed.cause()));
+    trouble.auditFailure().ifPresent(reason -> report(FindingText.AUDIT_FAILS, reason));
+    trouble.uncopiedAudit().forEach(reason -> report(FindingText.AUDIT_COPY_FAILS, reason));
+    var unsent =
+        trouble.unsent().stream()
+            .collect(Collectors.partitioningBy(each -> ChangeFeed.isReplication(each.consumer())));
+    unsent(unsent.get(false), FindingText.NOTIFICATIONS_FAIL);
+    unsent(unsent.get(true), FindingText.REPLICATION_FAILS);
+    trouble.refused().stream()
+        .findFirst()
+        .ifPresent(
+            first -> report(FindingText.DELIVERY_REFUSED, first, others(trouble.refused().size())));
+    if (trouble.clockJump().isPositive()) {
+      report(FindingText.CLOCK_JUMPED, Amounts.span(trouble.clockJump()));
+    }
+    trouble
+        .certificateExpiry()
+        .map(expiry -> Duration.between(snapshot.at(), expiry))
+        .filter(left -> left.compareTo(CERTIFICATE_WARNING) < 0)
+        .ifPresent(this::certificate);
+    if (snapshot.work().lostStripeCount() > 0) {
+      report(
+          FindingText.OBJECTS_LOST,
+          Amounts.count(snapshot.work().lostStripeCount(), "stripe is", "stripes are"));
+    }
+  }
+
+  /** Reports the consumer that fails for longest, and the number of the others. */
+  private void unsent(List<ChangeSender.Failure> failures, FindingText text) {
+    failures.stream()
+        .findFirst()
+        .ifPresent(
+            first ->
+                report(
+                    text,
+                    first.bucket().isEmpty() ? "users and rights" : "bucket " + first.bucket(),
+                    first.consumer(),
+                    Amounts.span(Duration.between(first.since(), snapshot.at())),
+                    first.reason(),
+                    others(failures.size())));
+  }
+
+  private static String others(int failing) {
+    return failing == 1 ? "" : "; " + Amounts.count(failing - 1, "other fails", "others fail");
+  }
+
+  private void certificate(Duration left) {
+    if (left.isPositive()) {
+      report(FindingText.CERTIFICATE_EXPIRES, Amounts.span(left));
+    } else {
+      report(FindingText.CERTIFICATE_EXPIRED);
+    }
+  }
+
+  private void keys() {
+    var keys = snapshot.trouble().keys();
+    keys.serviceFault().ifPresent(fault -> report(FindingText.KEY_SERVICE_FAILS, fault));
+    if (!keys.isSaved()) {
+      report(FindingText.ROOT_KEY_NOT_SAVED);
+    }
+    keys.deletions().forEach(deletion -> report(FindingText.KEY_DELETION, deletion));
+    if (!keys.hasBackup()) {
+      report(FindingText.ROOT_KEY_WITHOUT_COPY);
+    }
+  }
+
+  private void migrating() {
+    var buckets = snapshot.trouble().migrating();
+    if (!buckets.isEmpty()) {
+      report(
+          FindingText.MIGRATING,
+          buckets.size() == 1 ? "a bucket" : buckets.size() + " buckets",
+          buckets.stream().limit(SHOWN_BUCKETS).collect(Collectors.joining(", "))
+              + (buckets.size() > SHOWN_BUCKETS ? ", ..." : ""));
+    }
+  }
+
+  private void partitions() {
+    for (var partition : snapshot.trouble().partitions()) {
+      partition
+          .problem()
+          .ifPresent(problem -> report(FindingText.PARTITION_BUSY, partition.number(), problem));
+    }
+  }
+
+  private void quotas() {
+    var full =
+        snapshot.trouble().quotas().stream()
+            .filter(one -> one.usedRatio() > ALMOST_FULL_QUOTA)
+            .sorted(Comparator.comparingDouble(QuotaUse::usedRatio).reversed())
+            .toList();
+    if (!full.isEmpty()) {
+      report(
+          FindingText.QUOTA_ALMOST_FULL,
+          full.getFirst().label(),
+          Amounts.percent(full.getFirst().usedRatio()),
+          full.size() == 1
+              ? ""
+              : "; %s more than 90 %% full"
+                  .formatted(Amounts.count(full.size() - 1, "other quota is", "other quotas are")));
+    }
+  }
+
+  private void redundancy(GroupTolerance one) {
+    var classes = names(one.kind());
+    if (one.remainingRedundancy() < 0) {
+      report(FindingText.OBJECTS_UNREADABLE, classes);
+    } else if (one.remainingRedundancy() == 0) {
+      report(
+          FindingText.NO_REDUNDANCY,
+          classes,
+          snapshot.work().waitsForDisks() || !isTakenOver()
+              ? "bring back or replace the offline disks: their data is not repaired elsewhere"
+              : "bring back the offline disks; missing shards are being repaired");
+    } else if (one.completeCount() < one.groupCount()
+        && !(snapshot.hasLocalDisks() && isDiskReported())) {
+      report(
+          FindingText.LESS_REDUNDANCY,
+          classes,
+          one.remainingRedundancy(),
+          one.kind().scheme().m(),
+          isTakenOver()
+              ? "wait: missing shards are repaired automatically, or return with their disks"
+              : "bring back or replace the offline disks: their data is not repaired elsewhere");
+    }
+    if (!one.acceptsWrites()) {
+      report(FindingText.UPLOADS_FAIL, classes, one.kind().scheme().k() + 1);
+    }
+  }
+
+  private String names(StripeKind kind) {
+    var names =
+        snapshot.classes().stream()
+            .filter(one -> one.kinds().contains(kind) && one.refusal().isEmpty())
+            .map(ConfiguredClass::name)
+            .toList();
+    boolean isAll = names.size() > 1 && names.size() == snapshot.classes().size();
+    return (isAll ? "all storage classes" : String.join(", ", names)) + " (" + kind + ")";
+  }
+
+  /** Reports AZs that a storage class must survive by its configuration, and does not now. */
+  private void azFailures() {
+    var fatal = new TreeSet<String>();
+    for (var one : snapshot.classes()) {
+      if (one.survivedAzCount() > 0 && one.refusal().isEmpty()) {
+        one.kinds().stream()
+            .flatMap(kind -> kinds.get(kind).azs().stream())
+            .filter(failure -> !failure.isReadable())
+            .forEach(failure -> fatal.add(failure.az()));
+      }
+    }
+    if (!fatal.isEmpty()) {
+      report(
+          FindingText.AZ_NEEDED,
+          String.join(" or ", fatal),
+          snapshot.work().waitsForDisks()
+              ? "stop nothing there, and bring back the offline disks"
+              : "wait, and stop nothing there: data is repaired and spread again automatically");
+    }
+  }
+
+  private void repair() {
+    int open =
+        snapshot.work().repair().openByRemainingRedundancy().values().stream()
+            .mapToInt(Integer::intValue)
+            .sum();
+    boolean isReported =
+        kinds.values().stream().anyMatch(one -> one.completeCount() < one.groupCount());
+    if (open > 0 && !isReported) {
+      report(FindingText.SHARDS_MISSING, Amounts.count(open, "stripe misses", "stripes miss"));
+    }
+    if (snapshot.work().waitsForDisks()) {
+      report(
+          FindingText.REPAIR_WAITS,
+          snapshot.hasLocalDisks()
+              ? "their mounts and cables; if they will not return, run 'ninebark disk fail'"
+              : "the network and power; if nodes will not return, run 'ninebark node fail'");
+    } else if (snapshot.work().repair().networkEvent() && !snapshot.hasLocalDisks()) {
+      report(FindingText.REPAIR_SUSPENDED);
+    }
+  }
+
+  private void lateWork() {
+    if (!snapshot.isBackgroundLeader()) {
+      // Another gateway does this work, so its progress is unknown here.
+      return;
+    }
+    var work = snapshot.work();
+    // Two intervals can lie between two reads: one pass reads the data first, the next reads it
+    // last.
+    work.oldestUnverified()
+        .map(since -> Duration.between(since, snapshot.at()))
+        .filter(age -> age.compareTo(work.scrubInterval().multipliedBy(2)) > 0)
+        .ifPresent(age -> report(FindingText.SCRUB_LATE, Amounts.span(age)));
+    if (work.overdue().compareTo(LIFECYCLE_LATE) > 0) {
+      report(FindingText.LIFECYCLE_LATE, Amounts.span(work.overdue()));
+    }
+  }
+
+  /** Returns what an operator needs to find a disk. */
+  private String name(DiskLocation place) {
+    return name(place, snapshot.hasLocalDisks());
+  }
+
+  /** Returns the name of a disk for the commands. */
+  private String selector(DiskLocation place) {
+    return snapshot.hasLocalDisks() && !place.drive().folder().isEmpty()
+        ? place.drive().folder()
+        : place.disk().toString().substring(0, 8);
+  }
+
+  /**
+   * Returns what an operator needs to find a disk.
+   *
+   * @param isLocal true if all disks are in one server, whose nodes and AZs are only names
+   */
+  static String name(DiskLocation place, boolean isLocal) {
+    if (isLocal && !place.drive().folder().isEmpty()) {
+      return place.drive().toString();
+    }
+    return place.disk().toString().substring(0, 8)
+        + (place.drive().equals(Drive.UNKNOWN) ? "" : " at " + place.drive())
+        + " of "
+        + place.node()
+        + " in "
+        + place.az();
+  }
+
+  /** Returns how full a disk is; empty while its size is unknown. */
+  static Optional<Long> fillPercent(DiskStatus status) {
+    return status.state() == DiskState.OFFLINE || status.capacityBytes() <= 0
+        ? Optional.empty()
+        : Optional.of(100 * status.usedBytes() / status.capacityBytes());
+  }
+}

@@ -1,0 +1,113 @@
+package ninebark.deploy.admin.status;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.HandoffDisks;
+import ninebark.storagenode.placement.Verification;
+
+/**
+ * The failures that the placement groups of one kind tolerate in their current state. Offline
+ * disks, unverified positions and shards that wait for repair count as missing. Pure.
+ *
+ * @param completeCount groups that have all their disks and miss no shard
+ * @param remainingRedundancy disks that may still fail before the weakest stripe cannot be read;
+ *     negative if it cannot be read now
+ * @param acceptsWrites true if at least one group has enough disks for a write
+ * @param azs the consequences of each AZ's failure
+ */
+record GroupTolerance(
+    StripeKind kind,
+    int groupCount,
+    int completeCount,
+    int remainingRedundancy,
+    boolean acceptsWrites,
+    List<AzFailure> azs) {
+  /** The state after the failure of one AZ. */
+  record AzFailure(String az, int remainingRedundancy, boolean acceptsWrites) {
+    boolean isReadable() {
+      return remainingRedundancy >= 0;
+    }
+  }
+
+  /**
+   * @param takesUploads false if only old data is moved to these groups, which can wait
+   */
+  static GroupTolerance of(StripeKind kind, boolean takesUploads, StatusSnapshot snapshot) {
+    var groups = snapshot.map().groups(kind);
+    var azs = new TreeSet<String>();
+    snapshot.map().disks().forEach(place -> azs.add(place.az()));
+    var failures = new ArrayList<AzFailure>();
+    for (var az : azs) {
+      failures.add(
+          new AzFailure(
+              az,
+              remaining(groups, snapshot, Optional.of(az)),
+              !takesUploads || acceptsWrites(kind, snapshot, Optional.of(az))));
+    }
+    int complete = 0;
+    for (var group : groups) {
+      if (isComplete(group, snapshot)) {
+        complete++;
+      }
+    }
+    return new GroupTolerance(
+        kind,
+        groups.size(),
+        complete,
+        remaining(groups, snapshot, Optional.empty()),
+        !takesUploads || acceptsWrites(kind, snapshot, Optional.empty()),
+        failures);
+  }
+
+  private static boolean isComplete(PlacementGroup group, StatusSnapshot snapshot) {
+    return group.missing().isEmpty()
+        && !snapshot.work().missing().containsKey(group.id())
+        && IntStream.range(0, group.disks().size())
+            .mapToObj(group::disksOf)
+            .flatMap(List::stream)
+            .allMatch(disk -> snapshot.disk(disk).isIntact());
+  }
+
+  private static int remaining(
+      List<PlacementGroup> groups, StatusSnapshot snapshot, Optional<String> failedAz) {
+    return groups.stream().mapToInt(group -> remaining(group, snapshot, failedAz)).min().orElse(0);
+  }
+
+  private static int remaining(
+      PlacementGroup group, StatusSnapshot snapshot, Optional<String> failedAz) {
+    // Repairs that this process has queued count at once, before the cluster map contains them.
+    var missing = group.missing();
+    for (var shards : snapshot.work().missing().getOrDefault(group.id(), Set.of())) {
+      missing = missing.withGap(shards);
+    }
+    return Verification.remainingRedundancy(
+        group.withMissing(missing),
+        disk -> !snapshot.disk(disk).isIntact() || isIn(failedAz, disk, snapshot));
+  }
+
+  private static boolean isIn(Optional<String> az, DiskId disk, StatusSnapshot snapshot) {
+    return az.isPresent() && snapshot.map().location(disk).map(DiskLocation::az).equals(az);
+  }
+
+  /** Handoff disks take the place of offline disks. */
+  private static boolean acceptsWrites(
+      StripeKind kind, StatusSnapshot snapshot, Optional<String> failedAz) {
+    Predicate<DiskId> usable = disk -> snapshot.isWritable(disk) && !isIn(failedAz, disk, snapshot);
+    Predicate<DiskId> offline =
+        disk -> isIn(failedAz, disk, snapshot) || !snapshot.isReadable(disk);
+    return HandoffDisks.assign(snapshot.map(), usable, offline)
+        .orElse(snapshot.map())
+        .groups(kind)
+        .stream()
+        .anyMatch(group -> HandoffDisks.acceptStripe(group, usable));
+  }
+}

@@ -1,0 +1,98 @@
+package ninebark.deploy.admin.status;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.raft.IndexMembers;
+
+/** The known state of the index replicas. */
+sealed interface Replicas {
+  /**
+   * One of several replicas, with the time since its last response to the leader, and the committed
+   * log entries that it has not confirmed. Its AZ is "?" if the configuration lacks it.
+   */
+  record Replica(String name, String az, boolean isLeader, Duration silence, long lagEntries) {
+    static Replica offline(String name, String az) {
+      return new Replica(name, az, false, IndexMembers.MAX_SILENCE, 0);
+    }
+
+    boolean isOnline() {
+      return silence.compareTo(IndexMembers.MAX_SILENCE) < 0;
+    }
+  }
+
+  /**
+   * The only replica is in this process.
+   *
+   * @param mirrors its protection by mirrors
+   * @param failedFolder the configured data folder if the server had to use another one
+   */
+  record Single(IndexMirrors.State mirrors, Optional<Path> failedFolder) implements Replicas {}
+
+  /** The replicas as the leader reported them. */
+  record Reported(List<Replica> all) implements Replicas {
+    public Reported {
+      all = List.copyOf(all);
+    }
+
+    /** Returns the replicas of one partition. */
+    Reported of(PartitionList.Row partition) {
+      var members = partition.use().members().all();
+      // One that was removed from the index counts as offline.
+      return new Reported(
+          members.stream()
+              .map(
+                  id ->
+                      all.stream()
+                          .filter(one -> one.name().equals(id))
+                          .findFirst()
+                          .orElse(Replica.offline(id, "?")))
+              .toList());
+    }
+
+    /** Returns these replicas, which have the first partition, and those of each other one. */
+    Stream<Reported> groups(List<PartitionList.Row> partitions) {
+      return Stream.concat(
+          Stream.of(this), partitions.stream().skip(1).map(row -> of(row).without(silentIn(row))));
+    }
+
+    /** Returns the servers that are online, but whose replica of a partition does not respond. */
+    List<String> silentIn(PartitionList.Row partition) {
+      return of(partition).all.stream()
+          .filter(Replica::isOnline)
+          .map(Replica::name)
+          .filter(name -> !partition.use().members().responsive().contains(name))
+          .sorted()
+          .toList();
+    }
+
+    private Reported without(List<String> names) {
+      return new Reported(
+          all.stream()
+              .map(one -> names.contains(one.name) ? Replica.offline(one.name, one.az) : one)
+              .toList());
+    }
+
+    boolean hasMajority() {
+      return all.stream().filter(Replica::isOnline).count() > all.size() / 2;
+    }
+
+    /** Returns true if one more failure leaves no majority. */
+    boolean isCritical() {
+      return all.stream().filter(Replica::isOnline).count() - 1 <= all.size() / 2;
+    }
+
+    /** Returns true if the replicas in the other AZs form a majority. */
+    boolean keepMajorityWithout(String az) {
+      long left = all.stream().filter(one -> one.isOnline() && !one.az().equals(az)).count();
+      return left > all.size() / 2;
+    }
+  }
+
+  /** No leader responded. */
+  record Unavailable(String reason) implements Replicas {}
+}

@@ -1,0 +1,458 @@
+package ninebark.deploy.admin.status;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.deploy.setup.config.ReplicaConfig;
+import ninebark.erasure.ShardSet;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.record.RequestFailures;
+import ninebark.lifecycle.rules.LifecycleWorker;
+import ninebark.metadata.ClusterClock;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reencoding;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.quota.QuotaUse;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.scrubber.Scrubber;
+import ninebark.scrubber.scrub.ScrubScheduler;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.metrics.GaugeTable;
+import ninebark.storagenode.placement.FailedDisks;
+import ninebark.storagenode.wire.StorageNodes;
+
+/**
+ * Collects the state of all parts of the store.
+ *
+ * <p>A thread of its own queries the index, which may be slow. All other sources are read on
+ * demand, so that a status request never waits.
+ *
+ * <p>Threads: safe for any number.
+ */
+public final class StatusCollector implements AutoCloseable {
+  /** Interval and timeout of the queries to the index. */
+  public static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  /** The search for buckets that need another store reads the rows of all buckets. */
+  private static final int COLLECTIONS_PER_SEARCH = 15;
+
+  private static final int MAX_MIGRATING = 1_000;
+
+  /**
+   * The parts of the store.
+   *
+   * @param nodes no storage nodes if the disks are in this process
+   * @param replicas empty if the only index replica is in this process
+   * @param mirrors the protection of the only replica by mirrors
+   * @param failedFolder the configured data folder if the server had to use another one
+   * @param erasesEarly returns true while deleted data is freed before its grace period ends
+   * @param networkFaultPercent see {@link FailedDisks#overdue}
+   * @param scrubInterval maximum age of data that was not read
+   * @param requestFailures recently failed client requests
+   * @param quotas the use of all quotas
+   * @param partitions the partitions of a cluster's index
+   * @param certificateExpiry end of the first TLS certificate that expires, if there is one
+   * @param auditFailure returns why the audit log cannot be written, if so
+   * @param uncopiedAudit returns why the audit log cannot be copied, for each place where it fails
+   * @param unsent returns the receivers of notifications and replicas that do not accept them
+   * @param refused returns the access logs and inventories that their target buckets refuse
+   */
+  public record Sources(
+      CurrentClusterMap map,
+      Disks disks,
+      Supplier<List<StorageNodes.NodeState>> nodes,
+      Supplier<List<ConfiguredClass>> classes,
+      Optional<ReplicaSource> replicas,
+      List<ReplicaConfig> configuredReplicas,
+      Supplier<IndexMirrors.State> mirrors,
+      Optional<Path> failedFolder,
+      Index index,
+      Scrubber scrubber,
+      LifecycleWorker lifecycle,
+      BooleanSupplier erasesEarly,
+      BooleanSupplier isBackgroundLeader,
+      int networkFaultPercent,
+      Duration scrubInterval,
+      Supplier<Optional<RequestFailures.Recent>> requestFailures,
+      Supplier<List<QuotaUse>> quotas,
+      Supplier<List<PartitionList.Row>> partitions,
+      Supplier<Optional<Instant>> certificateExpiry,
+      Supplier<KeyStatus> keys,
+      Supplier<Optional<String>> auditFailure,
+      Supplier<List<String>> uncopiedAudit,
+      Supplier<List<ChangeSender.Failure>> unsent,
+      Supplier<List<String>> refused) {}
+
+  /** Queries the leader of the index for the state of all replicas. */
+  public interface ReplicaSource {
+    List<IndexMembers.Member> query() throws IOException;
+  }
+
+  /** Results of the last queries to the index. */
+  private record IndexState(
+      Replicas replicas,
+      Optional<Query.Count> garbage,
+      Optional<Reencoding> dailyReencoding,
+      Optional<ClusterClock> clock) {}
+
+  private final Sources sources;
+  private final InstantSource clock;
+  private final GaugeTable disks;
+  private final GaugeTable azs;
+  private final GaugeTable redundancy;
+  private final GaugeTable missingShards;
+  private final GaugeTable replicas;
+  private final GaugeTable lags;
+  private final Growth growth = new Growth();
+  private final DiskRestorations restorations = new DiskRestorations();
+  private final BackgroundLoop loop;
+  private volatile IndexState index;
+  private volatile List<String> migrating = List.of();
+  private int collections;
+
+  /** Empty while the server starts: the first evaluation runs beside the start, not before it. */
+  private volatile Optional<StatusEvaluation> newest = Optional.empty();
+
+  private static Replicas single(Sources sources) {
+    return new Replicas.Single(sources.mirrors().get(), sources.failedFolder());
+  }
+
+  private StatusCollector(Sources sources, InstantSource clock, MeterRegistry meters) {
+    this.sources = sources;
+    this.clock = clock;
+    index =
+        new IndexState(
+            sources.replicas().isEmpty()
+                ? single(sources)
+                : new Replicas.Unavailable("not queried yet"),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty());
+    Gauge.builder(
+            "ninebark.status.health", this, collector -> healthCode(collector.newest().health()))
+        .description("0 OK, 1 warning, 2 critical")
+        .register(meters);
+    Gauge.builder(
+            "ninebark.status.root.key.backup",
+            this,
+            collector -> collector.newest().snapshot().trouble().keys().hasBackup() ? 1 : 0)
+        .description("1 if there is a copy of the root key")
+        .register(meters);
+    disks =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.disk.state")
+                .description("1 for each disk of the store, with its state as a label"),
+            meters);
+    azs =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.az.may.fail")
+                .description("1 if all objects stay readable when this AZ fails now"),
+            meters);
+    redundancy =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.remaining.redundancy")
+                .description(
+                    "Disks that may fail before a stripe of a scheme is unreadable; below 0, some"
+                        + " objects are"),
+            meters);
+    missingShards =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.missing.shards")
+                .description(
+                    "Shards that the weakest stripe of a scheme misses, or that share a disk"),
+            meters);
+    replicas =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.replica.online")
+                .description("1 if the index replica responds"),
+            meters);
+    lags =
+        new GaugeTable(
+            MultiGauge.builder("ninebark.status.replica.lag")
+                .description("Log entries that an index replica is behind the leader")
+                .baseUnit("entries"),
+            meters);
+    loop = new BackgroundLoop("status collector", INTERVAL, () -> {}, this::collect);
+  }
+
+  public static StatusCollector start(Sources sources, InstantSource clock, MeterRegistry meters) {
+    var collector = new StatusCollector(sources, clock, meters);
+    collector.loop.start();
+    return collector;
+  }
+
+  private Duration collect() {
+    if (collections++ % COLLECTIONS_PER_SEARCH == 0) {
+      migrating =
+          Stream.of(DocumentName.COPYING, DocumentName.ORIGIN)
+              .flatMap(
+                  state ->
+                      query(
+                          new Query.ListBucketsWithDocument(state, Optional.empty(), MAX_MIGRATING))
+                          .stream())
+              .flatMap(List::stream)
+              .map(bucket -> bucket.name().value())
+              .toList();
+    }
+    index =
+        new IndexState(
+            replicas(),
+            query(new Query.CountGarbage()),
+            query(new Query.ListReencodings()).stream()
+                .flatMap(List::stream)
+                .filter(run -> run.storageClass().equals(Reencoding.ALL))
+                .findFirst(),
+            query(new Query.ReadClock()));
+    var now = evaluate();
+    newest = Optional.of(now);
+    growth.add(clock.instant(), StatusView.used(now.snapshot()));
+    publish(now);
+    return INTERVAL;
+  }
+
+  private Replicas replicas() {
+    if (sources.replicas().isEmpty()) {
+      return single(sources);
+    }
+    try {
+      var reports = sources.replicas().get().query();
+      long newestEntry =
+          reports.stream().mapToLong(IndexMembers.Member::committedIndex).max().orElse(0);
+      return new Replicas.Reported(
+          reports.stream()
+              .map(
+                  one ->
+                      new Replicas.Replica(
+                          one.id(),
+                          az(one.id()),
+                          one.isLeader(),
+                          one.sinceLastResponse(),
+                          Math.max(0, newestEntry - Math.max(0, one.committedIndex()))))
+              .toList());
+    } catch (IOException unavailable) {
+      return new Replicas.Unavailable(unavailable.getMessage());
+    }
+  }
+
+  private String az(String replica) {
+    return sources.configuredReplicas().stream()
+        .filter(one -> one.name().equals(replica))
+        .findFirst()
+        .map(ReplicaConfig::az)
+        .orElse("?");
+  }
+
+  private <R> Optional<R> query(Query<R> query) {
+    try {
+      return Optional.of(sources.index().query(query));
+    } catch (IOException offline) {
+      return Optional.empty();
+    }
+  }
+
+  private void publish(StatusEvaluation now) {
+    disks.replace(
+        rows(now.snapshot().map().disks(), place -> labels(now.snapshot(), place), _ -> 1));
+    azs.replace(
+        rows(
+            now.snapshot().hasLocalDisks() ? List.of() : now.azs(),
+            az -> Tags.of("az", az.az()),
+            az -> az.mayFail() ? 1 : 0));
+    var schemes = now.kinds().values();
+    redundancy.replace(rows(schemes, StatusCollector::scheme, GroupTolerance::remainingRedundancy));
+    missingShards.replace(
+        rows(
+            schemes,
+            StatusCollector::scheme,
+            one -> one.kind().scheme().m() - one.remainingRedundancy()));
+    // Without a leader, the state of the replicas is unknown.
+    var known =
+        now.snapshot().replicas() instanceof Replicas.Reported(var all)
+            ? all
+            : List.<Replicas.Replica>of();
+    replicas.replace(rows(known, StatusCollector::replica, one -> one.isOnline() ? 1 : 0));
+    lags.replace(rows(known, StatusCollector::replica, Replicas.Replica::lagEntries));
+  }
+
+  private static <T> Map<Tags, Double> rows(
+      Collection<T> all, Function<T, Tags> labels, ToDoubleFunction<T> value) {
+    Map<Tags, Double> rows = new HashMap<>();
+    all.forEach(one -> rows.put(labels.apply(one), value.applyAsDouble(one)));
+    return rows;
+  }
+
+  private static Tags replica(Replicas.Replica one) {
+    return Tags.of("replica", one.name());
+  }
+
+  /** The nodes and AZs of a single server are only names, which would mislead its operator. */
+  private static Tags labels(StatusSnapshot snapshot, DiskLocation place) {
+    boolean isLocal = snapshot.hasLocalDisks();
+    return Tags.of("disk", place.disk().toString())
+        .and("name", Findings.name(place, isLocal))
+        .and("node", isLocal ? "" : place.node())
+        .and("az", isLocal ? "" : place.az())
+        .and("state", state(snapshot, place.disk()));
+  }
+
+  private static Tags scheme(GroupTolerance one) {
+    return Tags.of("scheme", one.kind().toString());
+  }
+
+  private static String state(StatusSnapshot snapshot, DiskId disk) {
+    var state = snapshot.disk(disk).status().state();
+    return !state.isSound() && snapshot.map().failed().contains(disk)
+        ? "failed"
+        : state.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns true if the time of the index is known and did not jump far ahead recently. */
+  public boolean isClockTrusted() {
+    return index.clock.filter(time -> time.suspiciousJump().isZero()).isPresent();
+  }
+
+  /** Returns when the disks are full; empty if that is not soon. */
+  Optional<Growth.Forecast> forecast(StatusEvaluation now) {
+    var snapshot = now.snapshot();
+    return growth.forecast(snapshot.at(), StatusView.used(snapshot), StatusView.capacity(snapshot));
+  }
+
+  /** Evaluates the current state, with the results of the last queries to the index. */
+  StatusEvaluation evaluate() {
+    return newest
+        .map(last -> last.next(snapshot()))
+        .orElseGet(() -> StatusEvaluation.of(snapshot()));
+  }
+
+  private StatusEvaluation newest() {
+    return newest.orElseGet(this::evaluate);
+  }
+
+  /** Returns why this process cannot serve requests: it reaches no disk. */
+  public List<String> reasonsNotReady() {
+    var now = evaluate();
+    boolean none =
+        !now.kinds().isEmpty()
+            && now.snapshot().map().disks().stream()
+                .noneMatch(place -> now.snapshot().isReadable(place.disk()));
+    return none ? List.of("no disk can be reached from this process") : List.of();
+  }
+
+  private StatusSnapshot snapshot() {
+    var map = sources.map().get();
+    Map<DiskId, StatusSnapshot.Disk> disks = new HashMap<>();
+    for (var place : map.disks()) {
+      var disk = sources.disks().disk(place.disk());
+      disks.put(
+          place.disk(),
+          new StatusSnapshot.Disk(
+              sources.disks().status(place.disk()),
+              sources.disks().deviceClass(place.disk()),
+              disk.map(ShardDisk::incarnation).orElse(DiskLocation.UNKNOWN_INCARNATION),
+              disk.filter(map::isIntact).isPresent()));
+    }
+    Map<String, String> offline = new HashMap<>();
+    var nodes = sources.nodes().get();
+    nodes.forEach(node -> node.offlineReason().ifPresent(why -> offline.put(node.node(), why)));
+    var known = index;
+    return new StatusSnapshot(
+        clock.instant(),
+        map,
+        disks,
+        restorations.of(map, disks, System.nanoTime()),
+        nodes.isEmpty(),
+        offline,
+        sources.classes().get(),
+        known.replicas,
+        sources.isBackgroundLeader().getAsBoolean(),
+        work(known, map, disks),
+        trouble(known));
+  }
+
+  private StatusSnapshot.Trouble trouble(IndexState known) {
+    return new StatusSnapshot.Trouble(
+        sources.requestFailures().get(),
+        sources.index().fullReason(),
+        known.clock.map(ClusterClock::suspiciousJump).orElse(Duration.ZERO),
+        sources.quotas().get(),
+        sources.certificateExpiry().get(),
+        sources.keys().get(),
+        sources.auditFailure().get(),
+        sources.uncopiedAudit().get(),
+        sources.unsent().get(),
+        sources.refused().get(),
+        migrating,
+        sources.partitions().get());
+  }
+
+  private StatusSnapshot.Work work(
+      IndexState known, ClusterMap map, Map<DiskId, StatusSnapshot.Disk> disks) {
+    var offline =
+        map.disks().stream()
+            .map(DiskLocation::disk)
+            .filter(id -> !map.failed().contains(id) && !disks.get(id).status().state().isSound())
+            .collect(Collectors.toSet());
+    Map<GroupId, Set<ShardSet>> missing = new HashMap<>();
+    for (var loss : sources.scrubber().repair().losses()) {
+      missing.computeIfAbsent(loss.stripe().group(), _ -> new HashSet<>()).add(loss.shards());
+    }
+    var scrub = sources.scrubber().scrub().status();
+    return new StatusSnapshot.Work(
+        sources.scrubber().repair().status(),
+        FailedDisks.mayReturnTogether(map, offline, sources.networkFaultPercent()),
+        missing,
+        known.garbage,
+        sources.erasesEarly().getAsBoolean(),
+        known.dailyReencoding,
+        sources.lifecycle().overdue(),
+        scrub.disks().stream()
+            .map(ScrubScheduler.DiskProgress::oldestUnverified)
+            .min(Instant::compareTo),
+        sources.scrubInterval(),
+        sources.scrubber().check().status().lost().size(),
+        scrub.index().damage());
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+
+  private static int healthCode(Finding.Level health) {
+    return switch (health) {
+      case OK -> 0;
+      case WARNING -> 1;
+      case CRITICAL -> 2;
+    };
+  }
+}

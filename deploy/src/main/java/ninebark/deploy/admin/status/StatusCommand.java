@@ -1,0 +1,44 @@
+package ninebark.deploy.admin.status;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.gateway.services.admin.AdminJson;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code ninebark status}: prints the state of the store. */
+@Command(
+    name = "status",
+    description = {
+      "Show what is wrong with the store, and what to do about it.",
+      "",
+      "Below that: how many disks and which AZs may fail now, the index replicas, the storage nodes"
+          + " and the background work.",
+      "",
+      "Works with any server that has the role gateway."
+    },
+    footer = {
+      "",
+      "Exit codes: 0 OK, 1 no status was received, 2 invalid command line, 3 WARNING, 4 CRITICAL."
+    })
+public final class StatusCommand implements Callable<Integer> {
+  private static final int WARNING = 3;
+  private static final int CRITICAL = 4;
+
+  @Mixin private AdminOptions server = new AdminOptions();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var response = server.send(to -> to.query(StatusPages.STATUS, Map.of()));
+    var status = AdminJson.read(response, StatusView.class);
+    server.print(server.json() ? response : StatusReport.of(status));
+    return switch (status.health()) {
+      case OK -> CommandLine.ExitCode.OK;
+      case WARNING -> WARNING;
+      case CRITICAL -> CRITICAL;
+    };
+  }
+}

@@ -1,0 +1,214 @@
+package ninebark.deploy.admin.status;
+
+import java.time.Duration;
+import java.time.Instant;
+import ninebark.deploy.setup.text.Table;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.units.Amounts;
+
+/** Formats the state of the store for people. */
+final class StatusReport {
+  private StatusReport() {}
+
+  static String of(StatusView status) {
+    var text =
+        new StringBuilder(
+            switch (status.health()) {
+              case OK -> "OK: everything works.\n\n";
+              case WARNING -> "WARNING: everything works, but something needs attention.\n\n";
+              case CRITICAL ->
+                  "CRITICAL: something does not work, or the next failure may lose data.\n\n";
+            });
+    for (var finding : status.findings()) {
+      text.append(
+          "%-8s  %s%n          -> %s%n"
+              .formatted(FindingText.label(finding.level()), finding.what(), finding.remedy()));
+    }
+    text.append(status.findings().isEmpty() ? "" : "\n")
+        .append("S3 requests are answered at " + status.endpoint() + ".\n\n")
+        .append(classes(status))
+        .append('\n')
+        .append(status.hasLocalDisks() ? "" : azs(status) + "\n")
+        .append(index(status.index()))
+        .append('\n')
+        .append(status.hasLocalDisks() ? disks(status) : nodes(status))
+        .append('\n')
+        .append(work(status));
+    return text.toString();
+  }
+
+  private static String classes(StatusView status) {
+    var table =
+        status.hasLocalDisks()
+            ? new Table("storage classes", "scheme", "disks that may fail", "now", "uploads")
+            : new Table(
+                "storage classes",
+                "scheme",
+                "disks that may fail now",
+                "uploads",
+                "with all disks online");
+    var refusals = new StringBuilder();
+    for (var one : status.classes()) {
+      boolean isAll = status.classes().size() == 1 && one.names().size() > 1;
+      var names = isAll ? "all" : String.join(", ", one.names());
+      if (one.tolerance().isEmpty()) {
+        refusals.append(names + ": " + one.refusal().orElse("") + "\n");
+      }
+      var now = one.tolerance();
+      var uploads =
+          now.map(StatusView.Tolerance::acceptsWrites)
+              .map(works -> works ? "work" : "FAIL")
+              .orElse("refused");
+      if (status.hasLocalDisks()) {
+        table.row(
+            names,
+            one.scheme(),
+            now.map(it -> "any %d of %d".formatted(it.parityShards(), status.disks().size()))
+                .orElse("-"),
+            now.map(it -> mayFail(it, "")).orElse("-"),
+            uploads);
+      } else {
+        table.row(
+            names,
+            one.scheme(),
+            now.map(it -> mayFail(it, " of " + it.parityShards())).orElse("-"),
+            uploads,
+            now.map(StatusView.Tolerance::survives).orElse("-"));
+      }
+    }
+    return table.text() + refusals;
+  }
+
+  private static String mayFail(StatusView.Tolerance now, String all) {
+    return now.remainingRedundancy() < 0
+        ? "0: SOME OBJECTS MAY BE UNREADABLE"
+        : now.remainingRedundancy() + all;
+  }
+
+  private static String azs(StatusView status) {
+    var table = new Table("if this AZ fails now", "reads", "writes");
+    status.azs().forEach(az -> table.row(az.az(), az.reads(), az.writes()));
+    return table.text();
+  }
+
+  private static String index(StatusView.Index index) {
+    if (index.error().isPresent()) {
+      return "The index does not respond: " + index.error().get() + "\n";
+    }
+    if (index.replicas().isEmpty()) {
+      return "The index has one replica, in this server.\n";
+    }
+    var table = new Table("index replica", "az", "role", "state", "entries behind");
+    for (var one : index.replicas()) {
+      table.row(
+          one.replica(),
+          one.az(),
+          one.leader() ? "leader" : "follower",
+          one.online()
+              ? "online"
+              : "OFFLINE for " + Amounts.span(Duration.ofMillis(one.silentMillis())),
+          one.lagEntries());
+    }
+    return table.text() + partitions(index);
+  }
+
+  private static String partitions(StatusView.Index index) {
+    if (index.partitions().size() < 2) {
+      return "";
+    }
+    var table = new Table("index partition", "objects", "size", "requests", "leader", "replicas");
+    for (var one : index.partitions()) {
+      table.row(
+          one.number(),
+          one.objects(),
+          Amounts.bytes(one.bytes()),
+          one.requestsPerSecond() + "/s",
+          one.leader(),
+          one.replicas());
+    }
+    return "\n" + table.text();
+  }
+
+  private static String nodes(StatusView status) {
+    var table = new Table("node", "az", "state", "disks online");
+    for (var node : status.nodes()) {
+      table.row(
+          node.node(),
+          node.az(),
+          node.error().isEmpty() ? "online" : "OFFLINE",
+          node.onlineDisks() + " of " + node.disks());
+    }
+    return table.text();
+  }
+
+  private static String disks(StatusView status) {
+    long online = status.disks().stream().filter(disk -> disk.state() != DiskState.OFFLINE).count();
+    return "%d of %d disks are online; see 'ninebark disk list'.%n"
+        .formatted(online, status.disks().size());
+  }
+
+  private static String dailyReencoding(StatusView.DailyReencoding run, Instant now) {
+    return "%s re-encoded by the daily run that %s %s%s"
+        .formatted(
+            Amounts.bytes(run.bytes()),
+            run.running() ? "has been running for" : "started",
+            run.running()
+                ? Amounts.span(run.started(), now)
+                : Amounts.span(run.started(), now) + " ago",
+            run.failedVersions() == 0
+                ? ""
+                : "; " + Amounts.count(run.failedVersions(), "object") + " must be tried again");
+  }
+
+  private static String work(StatusView status) {
+    var work = status.work();
+    int repairs = work.repairsByRemainingRedundancy().values().stream().mapToInt(it -> it).sum();
+    int urgent = work.repairsByRemainingRedundancy().getOrDefault(0, 0);
+    return """
+    disk space     %s used of %s, parity included%s
+    repair         %s
+    deleted data   %s; %s being freed on the disks
+    lifecycle      %s
+    re-encoding    %s
+    rebalancing    %s
+    scrubbing      %s
+    """
+            .formatted(
+                Amounts.bytes(status.usedBytes()),
+                Amounts.bytes(status.capacityBytes()),
+                status
+                    .forecast()
+                    .map(it -> ", full in " + Amounts.span(status.at(), it.fullAt()))
+                    .orElse(""),
+                repairs == 0
+                    ? "nothing to repair"
+                    : Amounts.count(repairs, "stripe waits", "stripes wait")
+                        + (urgent == 0 ? "" : ", " + urgent + " of them without redundancy"),
+                work.garbage()
+                    .map(
+                        it ->
+                            Amounts.bytes(it.bytes())
+                                + (work.erasesEarly()
+                                    ? " kept; the oldest is freed early, because disks are nearly full"
+                                    : " kept until the grace period ends"))
+                    .orElse("unknown"),
+                Amounts.bytes(work.reclaimableBytes()),
+                work.lifecycleOverdueSeconds() == 0
+                    ? "on time"
+                    : "late by " + Amounts.span(Duration.ofSeconds(work.lifecycleOverdueSeconds())),
+                work.dailyReencoding()
+                    .map(run -> dailyReencoding(run, status.at()))
+                    .orElse("not started yet"),
+                work.movingGroups() == 0
+                    ? work.rebalancing() ? "starting" : "idle"
+                    : Amounts.count(work.movingGroups(), "placement group") + " moving",
+                work.oldestUnverified()
+                    .map(at -> "all data was verified in the last " + Amounts.span(at, status.at()))
+                    .orElse("nothing to verify"))
+        + (work.isBackgroundLeader()
+            ? ""
+            : "\n"
+                + "Another gateway does the background work. Its 'status' has the current"
+                + " figures.\n");
+  }
+}

@@ -1,0 +1,179 @@
+package ninebark.deploy.admin.status;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import ninebark.erasure.ShardSet;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.record.RequestFailures;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reencoding;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.quota.QuotaUse;
+import ninebark.scrubber.repair.Repairer;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.file.DeviceClass;
+
+/**
+ * The state of the store at one moment, as one process sees it.
+ *
+ * @param restorations replaced or emptied disks that still miss shards
+ * @param hasLocalDisks true if all disks are in this process. Their nodes are then only names
+ * @param nodesOffline offline storage nodes, each with the reason
+ * @param isBackgroundLeader true if this process scrubs, repairs and rebalances. Only its {@code
+ *     work} is complete
+ */
+record StatusSnapshot(
+    Instant at,
+    ClusterMap map,
+    Map<DiskId, Disk> disks,
+    Map<DiskId, DiskRestoration> restorations,
+    boolean hasLocalDisks,
+    Map<String, String> nodesOffline,
+    List<ConfiguredClass> classes,
+    Replicas replicas,
+    boolean isBackgroundLeader,
+    Work work,
+    Trouble trouble) {
+  private static final Disk UNKNOWN =
+      new Disk(DiskStatus.OFFLINE, DeviceClass.FLASH, DiskLocation.UNKNOWN_INCARNATION, false);
+
+  StatusSnapshot {
+    disks = Map.copyOf(disks);
+    restorations = Map.copyOf(restorations);
+    nodesOffline = Map.copyOf(nodesOffline);
+    classes = List.copyOf(classes);
+  }
+
+  /**
+   * A disk of the cluster map. It holds the known store if it can be read and {@link
+   * ClusterMap#isIntact}.
+   */
+  record Disk(DiskStatus status, DeviceClass deviceClass, UUID incarnation, boolean isIntact) {
+    boolean isReadable() {
+      return status.state() != DiskState.OFFLINE;
+    }
+
+    /** Returns true if the disk began empty, which the cluster map does not contain yet. */
+    boolean isNew() {
+      return isReadable() && !isIntact;
+    }
+  }
+
+  /**
+   * Conditions that keep the store from serving requests as it should. The clock jump is positive
+   * until the new time is trusted.
+   *
+   * @param quotas the use of all quotas
+   * @param certificateExpiry end of the first TLS certificate that expires
+   * @param auditFailure the reason why events for the audit log are lost
+   * @param uncopiedAudit the reasons why places that should have a copy of the audit log have none
+   * @param unsent receivers of notifications and copies that do not accept the changes of a bucket
+   * @param refused access logs and inventories that their target buckets refuse
+   * @param migrating buckets whose migration from another store is not finished
+   * @param partitions those of the index; none in a single server
+   */
+  record Trouble(
+      Optional<RequestFailures.Recent> requests,
+      Optional<String> indexShortage,
+      Duration clockJump,
+      List<QuotaUse> quotas,
+      Optional<Instant> certificateExpiry,
+      KeyStatus keys,
+      Optional<String> auditFailure,
+      List<String> uncopiedAudit,
+      List<ChangeSender.Failure> unsent,
+      List<String> refused,
+      List<String> migrating,
+      List<PartitionList.Row> partitions) {
+    static final Trouble NONE =
+        new Trouble(
+            Optional.empty(),
+            Optional.empty(),
+            Duration.ZERO,
+            List.of(),
+            Optional.empty(),
+            KeyStatus.OK,
+            Optional.empty(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
+
+    Trouble {
+      quotas = List.copyOf(quotas);
+      uncopiedAudit = List.copyOf(uncopiedAudit);
+      unsent = List.copyOf(unsent);
+      refused = List.copyOf(refused);
+      migrating = List.copyOf(migrating);
+      partitions = List.copyOf(partitions);
+    }
+  }
+
+  /**
+   * The background work.
+   *
+   * @param waitsForDisks true if the data of offline disks is not repaired elsewhere, because so
+   *     many are offline that they may return together
+   * @param missing sets of missing shards that stripes wait to have repaired, by placement group
+   * @param garbage deleted data in its grace period; empty if the index does not respond
+   * @param erasesEarly true if deleted data is freed before its grace period ends
+   * @param dailyReencoding the daily run that re-encodes older data; empty before the first one
+   * @param overdue age of the oldest lifecycle action that may be due and is not done
+   * @param oldestUnverified time when the data that was not scrubbed for longest was last read
+   * @param scrubInterval configured maximum of that age
+   * @param indexDamage damage that scrubbing found in the files of the index
+   */
+  record Work(
+      Repairer.Status repair,
+      boolean waitsForDisks,
+      Map<GroupId, Set<ShardSet>> missing,
+      Optional<Query.Count> garbage,
+      boolean erasesEarly,
+      Optional<Reencoding> dailyReencoding,
+      Duration overdue,
+      Optional<Instant> oldestUnverified,
+      Duration scrubInterval,
+      int lostStripeCount,
+      List<String> indexDamage) {
+    public Work {
+      missing = Map.copyOf(missing);
+      indexDamage = List.copyOf(indexDamage);
+    }
+  }
+
+  Disk disk(DiskId id) {
+    return disks.getOrDefault(id, UNKNOWN);
+  }
+
+  /** Returns true if nothing has changed that {@link GroupTolerance} depends on. */
+  boolean hasSameTolerance(StatusSnapshot other) {
+    return map.equals(other.map)
+        && classes.equals(other.classes)
+        && work.missing.equals(other.work.missing)
+        && map.disks().stream()
+            .map(DiskLocation::disk)
+            .allMatch(
+                id ->
+                    disk(id).status().state() == other.disk(id).status().state()
+                        && disk(id).incarnation().equals(other.disk(id).incarnation()));
+  }
+
+  boolean isReadable(DiskId id) {
+    return disk(id).isReadable();
+  }
+
+  boolean isWritable(DiskId id) {
+    return disk(id).status().state() == DiskState.UP;
+  }
+}

@@ -1,0 +1,326 @@
+package ninebark.deploy.admin.status;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reencoding;
+import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.placement.FaultTolerance;
+
+/**
+ * The state of the store, as {@code GET /status} returns it. Bytes include parity; disks on one
+ * device count once.
+ *
+ * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
+ *     have them
+ */
+public record StatusView(
+    Instant at,
+    Finding.Level health,
+    String headline,
+    String endpoint,
+    List<Finding> findings,
+    long usedBytes,
+    long capacityBytes,
+    Optional<Growth.Forecast> forecast,
+    List<StatusEvaluation.Az> azs,
+    List<Classes> classes,
+    Index index,
+    List<Node> nodes,
+    boolean hasLocalDisks,
+    List<Disk> disks,
+    Work work) {
+
+  /**
+   * Storage classes that use the same placement groups, with their tolerance or why they refuse
+   * uploads.
+   */
+  record Classes(
+      List<String> names, String scheme, Optional<String> refusal, Optional<Tolerance> tolerance) {}
+
+  /**
+   * @param completeGroups placement groups that miss no disk and no shard
+   * @param survives the failures that the groups survive when they are complete
+   * @param remainingRedundancy disks that may fail now before an object becomes unreadable
+   * @param parityShards the same when all groups are complete
+   */
+  record Tolerance(
+      int groups,
+      int completeGroups,
+      String survives,
+      int remainingRedundancy,
+      int parityShards,
+      boolean acceptsWrites) {}
+
+  /**
+   * The replicated index. It lists no replicas and partitions if the only ones are in the server
+   * that responds.
+   */
+  record Index(Optional<String> error, List<Replica> replicas, List<Partition> partitions) {}
+
+  /**
+   * @param number 0 for the first partition
+   * @param objects number of objects and other versions
+   * @param leader name of the replica that leads
+   * @param problem why the partition should be split, or cannot be
+   */
+  record Partition(
+      long number,
+      long objects,
+      long bytes,
+      long requestsPerSecond,
+      String leader,
+      String replicas,
+      Optional<String> problem) {}
+
+  record Replica(
+      String replica,
+      String az,
+      boolean leader,
+      boolean online,
+      long silentMillis,
+      long lagEntries) {}
+
+  /**
+   * @param error why the node is offline, if it is
+   */
+  record Node(String node, String az, Optional<String> error, int disks, int onlineDisks) {}
+
+  /**
+   * @param incarnation changes when the disk's data is replaced by an empty store
+   * @param restoration present while the data of the disk is being restored
+   */
+  public record Disk(
+      String disk,
+      String node,
+      String az,
+      Drive drive,
+      String incarnation,
+      DeviceClass deviceClass,
+      DiskState state,
+      Optional<String> fault,
+      boolean leaving,
+      long usedBytes,
+      long capacityBytes,
+      Optional<Long> fillPercent,
+      long damaged,
+      Optional<DiskRestoration> restoration) {}
+
+  /**
+   * The background work.
+   *
+   * @param isBackgroundLeader true if the server that responds does the background work of the
+   *     cluster; only then are these values complete
+   * @param repairsByRemainingRedundancy stripes that wait for repair, by how many more disks they
+   *     can lose
+   * @param garbage deleted data in its grace period; absent if the index does not respond
+   * @param erasesEarly true if deleted data is freed before its grace period ends, because disks
+   *     are nearly full
+   * @param dailyReencoding progress of the daily run that re-encodes older data
+   * @param reclaimableBytes garbage on the disks
+   */
+  record Work(
+      @JsonProperty("onDuty") boolean isBackgroundLeader,
+      Map<Integer, Integer> repairsByRemainingRedundancy,
+      Optional<Instant> oldestRepair,
+      Optional<Query.Count> garbage,
+      boolean erasesEarly,
+      Optional<DailyReencoding> dailyReencoding,
+      long reclaimableBytes,
+      long lifecycleOverdueSeconds,
+      int movingGroups,
+      boolean rebalancing,
+      int lostStripes,
+      Optional<Instant> oldestUnverified) {}
+
+  /** Data older than a day that was re-encoded today, or could not be. */
+  record DailyReencoding(boolean running, Instant started, long bytes, long failedVersions) {}
+
+  static StatusView of(String endpoint, StatusEvaluation now, Optional<Growth.Forecast> forecast) {
+    var snapshot = now.snapshot();
+    return new StatusView(
+        snapshot.at(),
+        now.health(),
+        now.headline(),
+        endpoint,
+        now.findings(),
+        used(snapshot),
+        capacity(snapshot),
+        forecast,
+        now.azs(),
+        classes(now),
+        index(snapshot),
+        nodes(snapshot),
+        snapshot.hasLocalDisks(),
+        snapshot.map().disks().stream().map(place -> disk(place, snapshot)).toList(),
+        work(snapshot));
+  }
+
+  static long used(StatusSnapshot snapshot) {
+    return snapshot.disks().values().stream().mapToLong(disk -> disk.status().usedBytes()).sum();
+  }
+
+  static long capacity(StatusSnapshot snapshot) {
+    Map<List<String>, Long> devices = new HashMap<>();
+    for (var place : snapshot.map().disks()) {
+      var device = place.drive().device();
+      devices.merge(
+          List.of(
+              snapshot.hasLocalDisks() ? "" : place.node(),
+              device.isEmpty() ? place.disk().toString() : device),
+          snapshot.disk(place.disk()).status().capacityBytes(),
+          Math::max);
+    }
+    return devices.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  private static List<Classes> classes(StatusEvaluation now) {
+    var alike =
+        now.snapshot().classes().stream()
+            .collect(
+                Collectors.groupingBy(
+                    one -> List.of(one.kinds(), one.refusal()),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    return alike.values().stream()
+        .map(
+            classes -> {
+              var one = classes.getFirst();
+              return new Classes(
+                  classes.stream().map(ConfiguredClass::name).toList(),
+                  one.kinds().stream()
+                      .map(StripeKind::toString)
+                      .distinct()
+                      .collect(Collectors.joining(", then ")),
+                  one.refusal(),
+                  one.refusal().isPresent()
+                      ? Optional.empty()
+                      : Optional.of(tolerance(now.kinds().get(one.kind()), now.snapshot())));
+            })
+        .toList();
+  }
+
+  private static Tolerance tolerance(GroupTolerance groups, StatusSnapshot snapshot) {
+    var map = snapshot.map();
+    var survived = FaultTolerance.of(map.groups(groups.kind()), map.disks());
+    return new Tolerance(
+        groups.groupCount(),
+        groups.completeCount(),
+        snapshot.hasLocalDisks() ? survived.descriptionOfDisks() : survived.description(),
+        groups.remainingRedundancy(),
+        groups.kind().scheme().m(),
+        groups.acceptsWrites());
+  }
+
+  private static Index index(StatusSnapshot snapshot) {
+    return switch (snapshot.replicas()) {
+      case Replicas.Single _ -> new Index(Optional.empty(), List.of(), List.of());
+      case Replicas.Unavailable(var reason) -> new Index(Optional.of(reason), List.of(), List.of());
+      case Replicas.Reported(var all) ->
+          new Index(
+              Optional.empty(),
+              all.stream()
+                  .map(
+                      one ->
+                          new Replica(
+                              one.name(),
+                              one.az(),
+                              one.isLeader(),
+                              one.isOnline(),
+                              one.silence().toMillis(),
+                              one.lagEntries()))
+                  .toList(),
+              snapshot.trouble().partitions().stream()
+                  .map(
+                      one ->
+                          new Partition(
+                              one.number(),
+                              one.use().keys(),
+                              one.use().bytes(),
+                              one.use().requestsPerMinute() / 60,
+                              one.use().members().leader(),
+                              one.replicas(),
+                              one.problem()))
+                  .toList());
+    };
+  }
+
+  private static List<Node> nodes(StatusSnapshot snapshot) {
+    Map<String, List<DiskLocation>> nodes = new TreeMap<>();
+    for (var place : snapshot.map().disks()) {
+      nodes.computeIfAbsent(place.node(), _ -> new ArrayList<>()).add(place);
+    }
+    return nodes.entrySet().stream()
+        .map(
+            node ->
+                new Node(
+                    node.getKey(),
+                    node.getValue().getFirst().az(),
+                    Optional.ofNullable(snapshot.nodesOffline().get(node.getKey())),
+                    node.getValue().size(),
+                    (int)
+                        node.getValue().stream()
+                            .filter(place -> snapshot.isReadable(place.disk()))
+                            .count()))
+        .toList();
+  }
+
+  private static Disk disk(DiskLocation place, StatusSnapshot snapshot) {
+    var disk = snapshot.disk(place.disk());
+    var status = disk.status();
+    return new Disk(
+        place.disk().toString(),
+        place.node(),
+        place.az(),
+        place.drive(),
+        disk.incarnation().toString(),
+        disk.deviceClass(),
+        status.state(),
+        status.fault().map(DiskFault::description),
+        snapshot.map().draining().contains(place.disk()),
+        status.usedBytes(),
+        status.capacityBytes(),
+        Findings.fillPercent(status),
+        status.damageCount(),
+        Optional.ofNullable(snapshot.restorations().get(place.disk())));
+  }
+
+  private static Work work(StatusSnapshot snapshot) {
+    var work = snapshot.work();
+    return new Work(
+        snapshot.isBackgroundLeader(),
+        new TreeMap<>(work.repair().openByRemainingRedundancy()),
+        work.repair().oldest(),
+        work.garbage(),
+        work.erasesEarly(),
+        work.dailyReencoding()
+            .map(
+                run ->
+                    new DailyReencoding(
+                        run.stage() == Reencoding.Stage.RUNNING,
+                        run.started(),
+                        run.counts().rewrittenBytes(),
+                        run.counts().failed())),
+        snapshot.disks().values().stream()
+            .mapToLong(disk -> disk.status().reclaimableBytes())
+            .sum(),
+        work.overdue().toSeconds(),
+        snapshot.map().movingCount(),
+        snapshot.map().balancing(),
+        work.lostStripeCount(),
+        work.oldestUnverified());
+  }
+}

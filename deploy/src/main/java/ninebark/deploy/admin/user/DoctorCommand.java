@@ -1,0 +1,249 @@
+package ninebark.deploy.admin.user;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.zip.CRC32;
+import ninebark.deploy.admin.client.GatewayOptions;
+import ninebark.deploy.setup.text.Table;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.http.xml.XmlReader;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** Finds out what a proxy changes in requests, which then have wrong signatures. */
+@Command(
+    name = "doctor",
+    description = {
+      "Check whether clients can reach the store through a proxy.",
+      "",
+      "It sends signed requests to the address that clients use, and shows what arrives in another"
+          + " form. Uploads of 2 MiB go to a temporary bucket.",
+      "",
+      "Example:",
+      "  ninebark doctor --endpoint https://s3.example.org",
+      ""
+    })
+public final class DoctorCommand implements Callable<Integer> {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** No bucket has this name, because it ends with a dash. */
+  private static final String BUCKET = "/ninebark-doctor-";
+
+  private static final int UPLOAD_BYTES = 2 << 20;
+
+  /** Checksum of zeros, which clients send after the body. */
+  private static final String TRAILER = "x-amz-checksum-crc32";
+
+  private static final int TOO_LARGE = 413;
+
+  @Mixin private GatewayOptions gateway;
+  @Spec private CommandSpec spec;
+
+  /**
+   * A request that proxies are known to change.
+   *
+   * @param target path and query as they are sent
+   */
+  private record Check(String name, String method, String target, Headers headers) {}
+
+  private static final List<Check> CHECKS =
+      List.of(
+          new Check("host", "GET", "/", Headers.EMPTY),
+          new Check("escaped slash", "GET", BUCKET + "/a%2Fb", Headers.EMPTY),
+          new Check("double slash", "GET", BUCKET + "/a//b", Headers.EMPTY),
+          new Check("space and plus", "GET", BUCKET + "/a%20b%2Bc", Headers.EMPTY),
+          new Check("dots", "GET", BUCKET + "/a/../b/.", Headers.EMPTY),
+          new Check(
+              "query", "GET", BUCKET + "?list-type=2&prefix=a%20b%2Fc&delimiter=", Headers.EMPTY),
+          new Check("method", "DELETE", BUCKET + "/a", Headers.EMPTY),
+          new Check(
+              "headers",
+              "GET",
+              BUCKET + "/a",
+              Headers.builder()
+                  .add("cache-control", "no-cache")
+                  .add("range", "bytes=0-9")
+                  .add("x-amz-meta-a_b", "c")
+                  .build()));
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    var key = gateway.key();
+    var table = new Table("check", "result");
+    boolean isSound = true;
+    for (var check : CHECKS) {
+      isSound &= report(table, check, problem(check, key));
+    }
+    isSound &= checkUploads(table, key);
+    var out = spec.commandLine().getOut();
+    out.print(table.text());
+    out.flush();
+    return isSound ? 0 : 1;
+  }
+
+  private static boolean report(Table table, Check check, Optional<String> problem) {
+    table.row(check.name(), problem.orElse("ok"));
+    return problem.isEmpty();
+  }
+
+  /** Uploads an object as clients do: with its length, and in chunks with a checksum at the end. */
+  private boolean checkUploads(Table table, ClientKey key)
+      throws IOException, InterruptedException {
+    var bucket = "/ninebark-doctor-" + UUID.randomUUID();
+    var create = new Check("new bucket", "PUT", bucket, Headers.EMPTY);
+    if (!report(table, create, problem(create, key))) {
+      return false;
+    }
+    var sized = new Check("upload of 2 MiB", "PUT", bucket + "/upload", Headers.EMPTY);
+    var chunked =
+        new Check(
+            "upload in chunks",
+            "PUT",
+            bucket + "/upload",
+            Headers.builder()
+                .add("content-encoding", "aws-chunked")
+                .add("x-amz-decoded-content-length", Integer.toString(UPLOAD_BYTES))
+                .add("x-amz-trailer", TRAILER)
+                .build());
+    try {
+      boolean isSound =
+          report(
+              table, sized, problem(sized, at -> request(sized, key, at, new byte[UPLOAD_BYTES])));
+      return report(table, chunked, problem(chunked, at -> requestInChunks(chunked, key, at)))
+          && isSound;
+    } finally {
+      var _ = problem(new Check("", "DELETE", bucket + "/upload", Headers.EMPTY), key);
+      var _ = problem(new Check("", "DELETE", bucket, Headers.EMPTY), key);
+    }
+  }
+
+  private static URI target(URI endpoint, Check check) {
+    return URI.create(endpoint.getScheme() + "://" + endpoint.getRawAuthority() + check.target());
+  }
+
+  private static HttpRequest.Builder request(Check check, ClientKey key, URI at, byte[] body) {
+    return key.request("s3", check.method(), target(at, check), check.headers(), body)
+        // A proxy that refuses the size can say so before the body arrives.
+        .expectContinue(body.length > 0);
+  }
+
+  private static HttpRequest.Builder requestInChunks(Check check, ClientKey key, URI at) {
+    var data = new byte[UPLOAD_BYTES];
+    var crc = new CRC32();
+    crc.update(data);
+    var checksum =
+        Base64.getEncoder()
+            .encodeToString(ByteBuffer.allocate(4).putInt((int) crc.getValue()).array());
+    var body = new ByteArrayOutputStream();
+    body.writeBytes((Integer.toHexString(UPLOAD_BYTES) + "\r\n").getBytes(US_ASCII));
+    body.writeBytes(data);
+    body.writeBytes(("\r\n0\r\n" + TRAILER + ":" + checksum + "\r\n\r\n").getBytes(US_ASCII));
+    return key.request(
+            key.signer("s3"),
+            check.method(),
+            target(at, check),
+            check.headers(),
+            "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
+            // Of unknown length, so that the request has 'Transfer-Encoding: chunked'.
+            HttpRequest.BodyPublishers.ofInputStream(
+                () -> new ByteArrayInputStream(body.toByteArray())))
+        .expectContinue(true);
+  }
+
+  private Optional<String> problem(Check check, ClientKey key)
+      throws IOException, InterruptedException {
+    return problem(check, at -> request(check, key, at, new byte[0]));
+  }
+
+  private Optional<String> problem(Check check, Function<URI, HttpRequest.Builder> request)
+      throws IOException, InterruptedException {
+    // Each check has a connection of its own, as a proxy may close it.
+    try (var server = gateway.connect()) {
+      var response = server.send(request, TIMEOUT, HttpResponse.BodyHandlers.ofByteArray());
+      if (response.headers().firstValue("x-amz-request-id").isEmpty()) {
+        return Optional.of(
+            response.statusCode() == TOO_LARGE
+                ? "status 413: the proxy refuses large uploads; nginx needs 'client_max_body_size"
+                    + " 0;'"
+                : "status %d from a server that is not Ninebark".formatted(response.statusCode()));
+      }
+      if (response.statusCode() < 400 || response.body().length == 0) {
+        return Optional.empty();
+      }
+      var error = XmlReader.read(response.body());
+      return switch (error.optional("Code").orElse("")) {
+        case "NoSuchBucket", "InvalidBucketName", "NoSuchKey" -> Optional.empty();
+        case "SignatureDoesNotMatch" -> Optional.of(difference(check, error));
+        default ->
+            Optional.of(
+                "%s: %s"
+                    .formatted(
+                        error.optional("Code").orElse("no code"),
+                        error.optional("Message").orElse("no message")));
+      };
+    }
+  }
+
+  /** Returns the parts of the request that the server received in another form. */
+  private String difference(Check check, XmlElement error) throws IOException {
+    var received = error.optional("CanonicalRequest").orElse("").lines().toList();
+    if (received.size() < 3) {
+      return "the signature is wrong";
+    }
+    var changes = new ArrayList<String>();
+    compare("method", check.method(), received.get(0), changes);
+    int question = check.target().indexOf('?');
+    compare(
+        "path",
+        question < 0 ? check.target() : check.target().substring(0, question),
+        received.get(1),
+        changes);
+    if (compare(
+        "host", "host:" + ClientKey.host(gateway.endpoint()), line("host:", received), changes)) {
+      changes.add("nginx needs 'proxy_set_header Host $http_host;'");
+    }
+    for (int i = 0; i < check.headers().count(); i++) {
+      var name = check.headers().name(i) + ":";
+      if (compare("header", name + check.headers().value(i), line(name, received), changes)
+          && name.contains("_")) {
+        changes.add("nginx needs 'ignore_invalid_headers off;' in 'server'");
+      }
+    }
+    return changes.isEmpty()
+        ? "the signature is wrong, because of the query or the secret key; received: "
+            + received.get(2)
+        : String.join("; ", changes);
+  }
+
+  private static String line(String start, List<String> received) {
+    return received.stream().filter(each -> each.startsWith(start)).findFirst().orElse("nothing");
+  }
+
+  /** Notes a difference. Returns true if there is one. */
+  private static boolean compare(String part, String sent, String received, List<String> changes) {
+    if (sent.equals(received)) {
+      return false;
+    }
+    changes.add("changed %s: sent %s, received %s".formatted(part, sent, received));
+    return true;
+  }
+}

@@ -1,0 +1,2 @@
+/** The command {@code ninebark watch}. */
+package ninebark.deploy.admin.watch;

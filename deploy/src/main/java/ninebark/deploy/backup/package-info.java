@@ -1,5 +1,0 @@
-/**
- * Backups in stores that speak S3 and need not be a Ninebark: how objects, settings and users are
- * kept there, and how they come back. Start at {@link ninebark.deploy.backup.BackupFolder}.
- */
-package ninebark.deploy.backup;

@@ -1,2 +1,0 @@
-/** {@code ninebark cert}: certificates that authenticate the processes of a cluster. */
-package ninebark.deploy.cert;

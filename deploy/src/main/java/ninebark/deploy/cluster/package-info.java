@@ -1,2 +1,0 @@
-/** {@code ninebark cluster}: test clusters of several processes on one machine. */
-package ninebark.deploy.cluster;

@@ -1,2 +1,0 @@
-/** Adding, replacing, draining and removing disks: the admin pages and the commands. */
-package ninebark.deploy.disk;

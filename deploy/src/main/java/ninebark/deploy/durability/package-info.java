@@ -1,8 +1,0 @@
-/**
- * {@code ninebark durability} and {@code ninebark availability}: apply the models of {@code
- * erasure} to assumptions of the command line and to the running cluster. The page of the lab,
- * assembled from this package's resources, repeats the models in JavaScript.
- *
- * <p>Start at {@link ninebark.deploy.durability.DurabilityCommand}.
- */
-package ninebark.deploy.durability;

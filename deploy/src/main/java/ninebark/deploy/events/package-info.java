@@ -1,2 +1,0 @@
-/** Notifications as the operator sees them: destinations, delays, tests and replays. */
-package ninebark.deploy.events;

@@ -1,7 +1,0 @@
-/**
- * Explains the redundancy of an object: its stripes, the disks of their shards, and the failures
- * that make it unreadable.
- *
- * <p>Start at {@link ninebark.deploy.explain.ExplainPages}.
- */
-package ninebark.deploy.explain;

@@ -1,2 +1,0 @@
-/** The admin pages about encryption keys. */
-package ninebark.deploy.keys;

@@ -1,7 +1,0 @@
-/**
- * {@code ninebark lab}: a small store that students break. The server is an ordinary one and has no
- * means to damage itself; these commands change its files, and watch it through its admin pages.
- *
- * <p>Start at {@link ninebark.deploy.lab.LabCommand}.
- */
-package ninebark.deploy.lab;

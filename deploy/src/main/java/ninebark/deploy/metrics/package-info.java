@@ -1,2 +1,0 @@
-/** Gauges of tables that change while the server runs. Knows nothing of their subjects. */
-package ninebark.deploy.metrics;

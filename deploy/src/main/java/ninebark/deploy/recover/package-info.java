@@ -1,2 +1,0 @@
-/** Recovery of a lost index: the nodes that are asked for it, and what the command prints. */
-package ninebark.deploy.recover;

@@ -1,2 +1,0 @@
-/** The admin pages and the command about scrubbing, repair and the consistency check. */
-package ninebark.deploy.scrub;

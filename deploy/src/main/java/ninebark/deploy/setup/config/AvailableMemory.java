@@ -1,0 +1,69 @@
+package ninebark.deploy.setup.config;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+import ninebark.storagenode.stripe.StripeConfig;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fits the buffers of a server into the memory that its process has. The start script divides the
+ * memory of the machine or container; its limits for the JVM show the part for buffers.
+ */
+public final class AvailableMemory {
+  private static final Logger LOG = LoggerFactory.getLogger(AvailableMemory.class);
+
+  /** Memory for repairs, scrubbing and the disks, beside the buffers for stripes. */
+  private static final long BACKGROUND_BYTES = 40L << 20;
+
+  /** With less, single large requests would wait for each other. */
+  private static final long SMALLEST_BUFFERS_BYTES = 8L << 20;
+
+  private AvailableMemory() {}
+
+  /** Returns the configuration with buffers that fit into the memory of this process. */
+  public static NinebarkConfig fit(NinebarkConfig configured) {
+    long directBytes = directBytes();
+    var fitting = fit(configured, directBytes);
+    if (!fitting.equals(configured)) {
+      LOG.info(
+          "this process may use {} MiB outside of its heap, so its buffers are smaller than"
+              + " configured: {} MiB for uploads, {} MiB for downloads",
+          directBytes >> 20,
+          fitting.stripes().writeMemoryBytes() >> 20,
+          fitting.stripes().readMemoryBytes() >> 20);
+    }
+    return fitting;
+  }
+
+  /** Returns the JVM's limit for memory outside of its heap. */
+  private static long directBytes() {
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    long limit = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+    return limit == 0 ? Runtime.getRuntime().maxMemory() : limit;
+  }
+
+  /**
+   * Gives each buffer the same share of its size if they do not fit. The cache of metadata follows,
+   * because the JVM's limit shows how much memory the process has.
+   */
+  static NinebarkConfig fit(NinebarkConfig configured, long directBytes) {
+    var stripes = configured.stripes();
+    // Compressed stripes take a quarter more for reading.
+    long needed = stripes.writeMemoryBytes() + stripes.readMemoryBytes() * 5 / 4;
+    double share = (double) (directBytes - BACKGROUND_BYTES) / needed;
+    if (share >= 1) {
+      return configured;
+    }
+    return configured.withMemory(
+        new StripeConfig(
+            reduced(stripes.writeMemoryBytes(), share),
+            reduced(stripes.readMemoryBytes(), share),
+            stripes.internal()),
+        reduced(configured.metadataCacheBytes(), share));
+  }
+
+  private static long reduced(long bytes, double share) {
+    return Math.max(Math.min(bytes, SMALLEST_BUFFERS_BYTES), (long) (bytes * share));
+  }
+}

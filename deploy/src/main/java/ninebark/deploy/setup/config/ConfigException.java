@@ -1,0 +1,19 @@
+package ninebark.deploy.setup.config;
+
+import java.util.List;
+
+/** An invalid configuration, with all problems that were found. */
+public final class ConfigException extends Exception {
+  private static final long serialVersionUID = 1;
+
+  private final transient List<String> problems;
+
+  public ConfigException(String source, List<String> problems) {
+    super(source + ": found problems:\n  " + String.join("\n  ", problems));
+    this.problems = List.copyOf(problems);
+  }
+
+  public List<String> problems() {
+    return problems;
+  }
+}

@@ -1,0 +1,197 @@
+package ninebark.deploy.setup.config;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.deploy.setup.credentials.KeyServiceConfig;
+import ninebark.gateway.GatewayConfig;
+import ninebark.gateway.http.ServerCertificates;
+import ninebark.lifecycle.GarbageCollectionConfig;
+import ninebark.lifecycle.rules.LifecycleConfig;
+import ninebark.metadata.lifecycle.TieringConfig;
+import ninebark.metadata.snapshot.SnapshotConfig;
+import ninebark.scrubber.rebalance.RebalanceConfig;
+import ninebark.scrubber.repair.RepairConfig;
+import ninebark.scrubber.scrub.ScrubConfig;
+import ninebark.storagenode.shard.ShardStoreConfig;
+import ninebark.storagenode.stripe.StripeConfig;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The configuration of a process: the content of {@code ninebark.yaml}. The records of the modules
+ * explain their own keys.
+ *
+ * @param data folder for everything that the process stores
+ * @param listen address of the S3 endpoint
+ * @param admin address of health checks, metrics and admin commands
+ * @param tls certificates for HTTPS on all addresses; without one they serve plain HTTP
+ * @param drainTimeout time that running requests have to finish when the process stops
+ * @param disks folders of the disks of a store in one process, one for each drive
+ * @param topology number of disks where {@code disks} is empty
+ * @param disk space on each disk
+ * @param deviceClasses labels of disks, each with nodes or beginnings of disk ids
+ * @param accounts accounts beside the root account
+ * @param keyService encrypts the file of the root key
+ * @param audit log of administrative changes and denied requests
+ * @param metadataCacheBytes cache of all RocksDBs of the process: the index and the disks' lists of
+ *     shards
+ * @param logFormat of the log on standard error
+ * @param traces export of traces
+ * @param classes storage classes by name
+ * @param cluster settings of one process of a cluster
+ */
+public record NinebarkConfig(
+    Path data,
+    InetSocketAddress listen,
+    InetSocketAddress admin,
+    List<ServerCertificates.PemFiles> tls,
+    Duration drainTimeout,
+    List<Path> disks,
+    TopologyConfig topology,
+    ShardStoreConfig disk,
+    Map<String, List<String>> deviceClasses,
+    List<AccountConfig> accounts,
+    Optional<KeyServiceConfig> keyService,
+    AuditConfig audit,
+    GatewayConfig gateway,
+    StripeConfig stripes,
+    long metadataCacheBytes,
+    SnapshotConfig snapshots,
+    GarbageCollectionConfig garbageCollection,
+    LifecycleConfig lifecycle,
+    TieringConfig tiering,
+    RepairConfig repair,
+    ScrubConfig scrub,
+    RebalanceConfig rebalance,
+    DurabilityConfig durability,
+    LogFormat logFormat,
+    TracesConfig traces,
+    Map<String, StorageClassConfig> classes,
+    ClusterConfig cluster) {
+  public static final NinebarkConfig DEFAULT =
+      new NinebarkConfig(
+          Path.of("data"),
+          InetSocketAddress.createUnresolved("127.0.0.1", 9000),
+          InetSocketAddress.createUnresolved("127.0.0.1", 9001),
+          List.of(),
+          Duration.ofSeconds(30),
+          List.of(),
+          TopologyConfig.DEFAULT,
+          ShardStoreConfig.DEFAULT,
+          Map.of(),
+          List.of(),
+          Optional.empty(),
+          AuditConfig.DEFAULT,
+          GatewayConfig.DEFAULT,
+          StripeConfig.DEFAULT,
+          64L << 20,
+          SnapshotConfig.DEFAULT,
+          GarbageCollectionConfig.DEFAULT,
+          LifecycleConfig.DEFAULT,
+          TieringConfig.DEFAULT,
+          RepairConfig.DEFAULT,
+          ScrubConfig.DEFAULT,
+          RebalanceConfig.DEFAULT,
+          DurabilityConfig.DEFAULT,
+          LogFormat.TEXT,
+          TracesConfig.DEFAULT,
+          StorageClassConfig.DEFAULTS,
+          ClusterConfig.DEFAULT);
+
+  public NinebarkConfig {
+    if (!classes.containsKey("STANDARD")) {
+      throw new IllegalArgumentException(
+          "classes: STANDARD is missing, which uploads use that name no class");
+    }
+    if (classes.get("STANDARD").archive().isPresent()) {
+      throw new IllegalArgumentException("classes.STANDARD.archive: found delays, expected null");
+    }
+    if (metadataCacheBytes < 2 << 20) {
+      throw new IllegalArgumentException(
+          "metadata-cache-bytes: found " + metadataCacheBytes + " bytes, expected 2 MiB or more");
+    }
+    var grace = garbageCollection.grace();
+    if (grace.isPositive() && grace.compareTo(snapshots.interval()) < 0) {
+      throw new IllegalArgumentException(
+          "garbage-collection.grace: found %s, expected at least snapshots.interval, which is %s:"
+                  .formatted(Amounts.span(grace), Amounts.span(snapshots.interval()))
+              + " otherwise 'ninebark recover index' finds names whose data is gone. 0 s gives up"
+              + " that data on purpose");
+    }
+    accounts = List.copyOf(accounts);
+    disks = List.copyOf(disks);
+    if (disks.stream().map(Path::toAbsolutePath).distinct().count() < disks.size()) {
+      throw new IllegalArgumentException("disks: found a folder twice");
+    }
+    if (disks.size() == 1) {
+      throw new IllegalArgumentException(
+          "disks: found one folder, expected several; for a single drive, name a folder on it in"
+              + " 'data'");
+    }
+    tls = List.copyOf(tls);
+  }
+
+  /** Returns the configuration with other sizes of buffers and caches. */
+  NinebarkConfig withMemory(StripeConfig stripes, long metadataCacheBytes) {
+    return with(data, listen, admin, tls, disks, stripes, metadataCacheBytes);
+  }
+
+  /** Returns the configuration with other folders, addresses and certificates, where given. */
+  public NinebarkConfig at(
+      Optional<Path> folder,
+      List<Path> drives,
+      Optional<InetSocketAddress> gatewayAddress,
+      Optional<InetSocketAddress> adminAddress,
+      List<ServerCertificates.PemFiles> certificates) {
+    return with(
+        folder.orElse(data),
+        gatewayAddress.orElse(listen),
+        adminAddress.orElse(admin),
+        certificates.isEmpty() ? tls : certificates,
+        drives.isEmpty() ? disks : drives,
+        stripes,
+        metadataCacheBytes);
+  }
+
+  /** Returns a copy with other values of the components that a start may change. */
+  private NinebarkConfig with(
+      Path data,
+      InetSocketAddress listen,
+      InetSocketAddress admin,
+      List<ServerCertificates.PemFiles> tls,
+      List<Path> disks,
+      StripeConfig stripes,
+      long metadataCacheBytes) {
+    return new NinebarkConfig(
+        data,
+        listen,
+        admin,
+        tls,
+        drainTimeout,
+        disks,
+        topology,
+        disk,
+        deviceClasses,
+        accounts,
+        keyService,
+        audit,
+        gateway,
+        stripes,
+        metadataCacheBytes,
+        snapshots,
+        garbageCollection,
+        lifecycle,
+        tiering,
+        repair,
+        scrub,
+        rebalance,
+        durability,
+        logFormat,
+        traces,
+        classes,
+        cluster);
+  }
+}

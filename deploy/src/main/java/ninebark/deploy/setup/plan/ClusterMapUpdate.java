@@ -1,0 +1,175 @@
+package ninebark.deploy.setup.plan;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.metadata.Command;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.shard.LocalDisks;
+import ninebark.storagenode.wire.StorageNodes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the cluster map up to date with the configuration when a gateway starts. Without storage
+ * nodes, the disks are in this process.
+ */
+public record ClusterMapUpdate(
+    Index index, NinebarkConfig config, DataFolder data, Optional<StorageNodes> nodes) {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterMapUpdate.class);
+
+  /**
+   * Returns the current cluster map, which the first start creates and each start extends for new
+   * schemes.
+   */
+  public ClusterMap read() throws IOException, ConfigException {
+    // Another gateway may publish a map at the same time, which then is used.
+    while (true) {
+      var published = index.query(new Query.ReadClusterMap());
+      var current = published.isPresent() ? Optional.of(withNewDisks(published.get())) : published;
+      var wanted = current.isPresent() ? extendedMap(current.get()) : firstMap();
+      if (wanted.isPresent()) {
+        if (wanted.equals(current)) {
+          return current.get();
+        }
+        switch (index.submit(new Command.PublishClusterMap(wanted.get()))) {
+          case Reply.PublishClusterMap.Published() -> {
+            return wanted.get();
+          }
+          case Reply.PublishClusterMap.StaleEpoch(var epoch) ->
+              LOG.info("another gateway has published cluster map {}", epoch);
+        }
+      }
+    }
+  }
+
+  private Optional<ClusterMap> extendedMap(ClusterMap current) throws IOException, ConfigException {
+    if (nodes.isPresent()) {
+      ClusterPlan.checkNodes(current, config);
+    }
+    return Optional.of(ClusterPlan.extend(current, config));
+  }
+
+  /** Creates the first cluster map; empty if another gateway was faster. */
+  private Optional<ClusterMap> firstMap() throws IOException, ConfigException {
+    if (nodes.isPresent()) {
+      var locations = allDisks(nodes.get());
+      var disksWithData = IndexBootstrapGuard.disksWithData(nodes.get(), locations);
+      if (!disksWithData.isEmpty()) {
+        if (index.query(new Query.ReadClusterMap()).isPresent()) {
+          return Optional.empty();
+        }
+        throw new IOException(
+            "disk "
+                + disksWithData.iterator().next()
+                + " holds shards, but the index is empty: it was lost or replaced. Restore it,"
+                + " recover it with 'ninebark recover index', or start the nodes with empty disks");
+      }
+      return Optional.of(ClusterPlan.first(data.cluster(), locations, config));
+    }
+    refuseLostIndex();
+    var locations =
+        LocalDisks.create(
+            data.root(),
+            data.cluster(),
+            DiskFolders.layout(config),
+            config.disk(),
+            UUID::randomUUID);
+    return Optional.of(ClusterPlan.first(data.cluster(), locations, config));
+  }
+
+  /** Adds the disks that the configuration has and the map lacks. */
+  private ClusterMap withNewDisks(ClusterMap current) throws IOException {
+    var joining =
+        nodes.isPresent()
+            ? newDisks(nodes.get(), current)
+            : LocalDisks.extend(
+                data.root(),
+                data.cluster(),
+                current.disks(),
+                DiskFolders.layout(config),
+                config.disk(),
+                UUID::randomUUID);
+    if (joining.isEmpty()) {
+      return current;
+    }
+    LOG.info("{} disks join the cluster map: {}", joining.size(), joining);
+    var map = new CurrentClusterMap(index, current);
+    return switch (map.change(now -> Relocation.add(now, joining))) {
+      case Relocation.Result.Planned(var planned) -> planned;
+      case Relocation.Result.Refused(var why) -> {
+        // Another gateway that starts now may have been faster.
+        if (!joining.stream()
+            .allMatch(location -> map.get().location(location.disk()).isPresent())) {
+          throw new IOException("the new disks cannot join: " + why);
+        }
+        yield map.get();
+      }
+    };
+  }
+
+  /**
+   * Returns the disks of nodes that the map lacks. Nodes that are offline join at a later start.
+   */
+  private List<DiskLocation> newDisks(StorageNodes connected, ClusterMap current)
+      throws IOException {
+    var known = current.disks().stream().map(DiskLocation::node).toList();
+    boolean newNodes =
+        config.cluster().nodes().stream().anyMatch(node -> !known.contains(node.name()));
+    if (!newNodes) {
+      return List.of();
+    }
+    if (!connected.awaitAll(Deadline.after(ClusterIdentity.START_TIMEOUT))) {
+      LOG.warn("some storage nodes are offline; new ones among them join at a later start");
+    }
+    var locations =
+        connected.diskLocations().stream()
+            .filter(location -> !known.contains(location.node()))
+            .toList();
+    // A node that was removed as failed may return with its data; that must not prevent the start.
+    var disksWithData = IndexBootstrapGuard.disksWithData(connected, locations);
+    if (!disksWithData.isEmpty()) {
+      LOG.warn(
+          "disks {} hold shards, but are not in the cluster map: they do not join", disksWithData);
+    }
+    return locations.stream().filter(location -> !disksWithData.contains(location.disk())).toList();
+  }
+
+  /**
+   * Returns the disks of all nodes. All must be online, because groups that are made without some
+   * of them would never use those.
+   */
+  private List<DiskLocation> allDisks(StorageNodes connected) throws IOException {
+    if (!connected.awaitAll(Deadline.after(ClusterIdentity.START_TIMEOUT))) {
+      throw new IOException(
+          "the first start needs all storage nodes; offline: " + connected.describeOffline());
+    }
+    return connected.diskLocations();
+  }
+
+  /** Refuses to start with an empty index beside used disks: then the index was lost. */
+  private void refuseLostIndex() throws IOException {
+    if (LocalDisks.wereUsed(data.root())) {
+      var folders = config.disks().isEmpty() ? List.of(data.disks()) : config.disks();
+      throw new IOException(
+          ("the disks in %s hold data, but the index in %s is empty: it was lost or replaced."
+                  + " Restore it, recover it with 'ninebark recover index', or move the disks away to"
+                  + " start with an empty store")
+              .formatted(
+                  folders.stream().map(Path::toString).collect(Collectors.joining(", ")),
+                  data.index()));
+    }
+  }
+}

@@ -1,0 +1,235 @@
+package ninebark.deploy.setup.plan;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.PrivateFolder;
+import ninebark.storagenode.shard.LocalDisks;
+
+/**
+ * The folder for everything that a process stores. One process at a time holds its lock.
+ *
+ * <p>Its file {@code FORMAT} has two lines of text, {@code ninebark data folder, format 3} and
+ * {@code cluster UUID}. A folder of another format is refused before anything else is read. The
+ * file {@code LOCK} is locked while a process runs; its content has no meaning.
+ */
+public record DataFolder(Path root, FileChannel lock, UUID cluster) implements AutoCloseable {
+  static final String FORMAT = "ninebark data folder, format 3";
+
+  private static final String FORMAT_FILE = "FORMAT";
+  private static final String PROBE = "FORMAT.probe";
+
+  /** Name of the folder of the index. */
+  public static final String INDEX = "index";
+
+  private static final String CREDENTIALS = "credentials";
+  private static final Pattern FORMAT_TEXT =
+      Pattern.compile(FORMAT + "\ncluster ([0-9a-f-]{36})\n?");
+
+  /** Opens the folder: creates a missing one, locks it and checks its format. */
+  public static DataFolder open(Path root) throws IOException {
+    return open(root, Optional.empty());
+  }
+
+  /**
+   * Opens the folder of a cluster. If none is expected, any fits, and a new folder gets a new one.
+   */
+  public static DataFolder open(Path root, Optional<UUID> expected) throws IOException {
+    if (Files.exists(root) && !Files.isDirectory(root)) {
+      throw new IOException("data folder " + root + ": found a file, expected a folder");
+    }
+    Files.createDirectories(root);
+    if (Files.notExists(root.resolve(FORMAT_FILE))) {
+      refuseForeignFiles(root);
+    } else {
+      requireOwner(root);
+    }
+    PrivateFolder.restrict(root);
+    var lock = lock(root);
+    try {
+      var cluster = cluster(root, expected.orElseGet(UUID::randomUUID));
+      if (expected.isPresent() && !expected.get().equals(cluster)) {
+        throw new IOException(
+            "data folder " + root + ": found cluster " + cluster + ", expected " + expected.get());
+      }
+      return new DataFolder(root, lock, cluster);
+    } catch (IOException | RuntimeException refused) {
+      lock.close();
+      throw refused;
+    }
+  }
+
+  /**
+   * Requires that new files have the owner of the present ones. Otherwise a command of root would
+   * leave files that the user of the service cannot read.
+   */
+  private static void requireOwner(Path root) throws IOException {
+    var probe = root.resolve(PROBE);
+    UserPrincipal own;
+    try {
+      Files.deleteIfExists(probe);
+      own = Files.getOwner(Files.createFile(probe));
+      Files.delete(probe);
+    } catch (IOException unusable) {
+      // What needs to write to the folder reports the reason.
+      return;
+    }
+    var owner = Files.getOwner(root.resolve(FORMAT_FILE));
+    if (!owner.equals(own)) {
+      throw new IOException(
+          ("data folder %1$s: belongs to the user %2$s, but this command runs as %3$s; run it as"
+                  + " that user: sudo -u %2$s ninebark ...")
+              .formatted(root, owner.getName(), own.getName()));
+    }
+  }
+
+  /** Requires that the folder's device takes writes. Creates a missing folder. */
+  static void requireWritable(Path root) throws IOException {
+    Files.createDirectories(root);
+    var probe = root.resolve(PROBE);
+    Folders.write(probe, "");
+    Files.delete(probe);
+  }
+
+  private static FileChannel lock(Path root) throws IOException {
+    var channel =
+        FileChannel.open(root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      if (channel.tryLock() != null) {
+        return channel;
+      }
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      // The message below is the same as for a lock of another process.
+    }
+    channel.close();
+    throw new IOException("data folder " + root + ": another Ninebark server uses it");
+  }
+
+  private static UUID cluster(Path root, UUID newCluster) throws IOException {
+    var file = root.resolve(FORMAT_FILE);
+    String text;
+    try {
+      text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    } catch (NoSuchFileException missing) {
+      Folders.write(file, FORMAT + "\ncluster " + newCluster + "\n");
+      return newCluster;
+    }
+    var match = FORMAT_TEXT.matcher(text);
+    if (!match.matches()) {
+      throw new IOException(
+          ("%s: found '%s', expected '%s' and a cluster; start the folder with the version of"
+                  + " Ninebark that wrote it, or use a new folder with --data")
+              .formatted(file, text.lines().findFirst().orElse(""), FORMAT));
+    }
+    return UUID.fromString(match.group(1));
+  }
+
+  /** Refuses a folder with foreign files, so that a wrong path does no harm. */
+  private static void refuseForeignFiles(Path root) throws IOException {
+    var found = foreignContent(root, Set.of("LOCK"));
+    if (found.isPresent()) {
+      throw new IOException(
+          "data folder %s: found %s, expected an empty folder or the data folder of a server"
+              .formatted(root, found.get()));
+    }
+  }
+
+  /**
+   * Returns a description of the files in a folder that shall be empty; empty if there are none.
+   *
+   * @param allowed names that do not count
+   */
+  static Optional<String> foreignContent(Path folder, Set<String> allowed) {
+    try (var entries = Files.list(folder)) {
+      var names =
+          entries
+              .map(entry -> entry.getFileName().toString())
+              .filter(name -> !allowed.contains(name) && !name.startsWith(FORMAT_FILE + "."))
+              .sorted()
+              .toList();
+      if (names.contains(".minio.sys")) {
+        return Optional.of(
+            "the data of MinIO, which only MinIO can read (start it there, Ninebark on an empty"
+                + " folder, and copy with 'ninebark migrate', as deploy/docs/start/MIGRATE.md shows)");
+      }
+      if (LocalDisks.identity(folder).isPresent()) {
+        return Optional.of("one disk of a store with several (name the folders of all its disks)");
+      }
+      if (names.contains(FORMAT_FILE)) {
+        return Optional.of(
+            "the data folder of a server (start it with this folder alone, and copy to a new"
+                + " store with 'ninebark migrate')");
+      }
+      return names.stream().findFirst().map(name -> "other files (" + name + ")");
+    } catch (IOException unreadable) {
+      return Optional.of("a folder that cannot be read (" + unreadable.getMessage() + ")");
+    }
+  }
+
+  public Path index() {
+    return root.resolve(INDEX);
+  }
+
+  /** Returns the folder where index snapshots are prepared. */
+  public Path indexCopy() {
+    return root.resolve("index-copy");
+  }
+
+  /** Returns the folder where a lost index is recovered before it is moved to its place. */
+  public Path indexRecovery() {
+    return root.resolve("index-recovery");
+  }
+
+  public Path disks() {
+    return root.resolve("disks");
+  }
+
+  public Path scrubber() {
+    return root.resolve("scrubber");
+  }
+
+  /** Returns the file with the disks of a storage node. */
+  public Path diskLocations() {
+    return root.resolve("node-disks");
+  }
+
+  /** Returns the folder of the audit log. */
+  public Path audit() {
+    return root.resolve("audit");
+  }
+
+  public Path credentials() {
+    return root.resolve(CREDENTIALS);
+  }
+
+  /** Returns the place of the root key, which is beside the credentials. */
+  public RootKey rootKey(NinebarkConfig config, Map<String, String> environment)
+      throws IOException {
+    return rootKey(root, config, environment);
+  }
+
+  public static RootKey rootKey(Path root, NinebarkConfig config, Map<String, String> environment)
+      throws IOException {
+    var credentials = config.cluster().credentials().orElse(root.resolve(CREDENTIALS));
+    return RootKey.of(environment, credentials.resolveSibling(RootKey.FILE), config.keyService());
+  }
+
+  @Override
+  public void close() throws IOException {
+    lock.close();
+  }
+}

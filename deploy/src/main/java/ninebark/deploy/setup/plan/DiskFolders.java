@@ -1,0 +1,464 @@
+package ninebark.deploy.setup.plan;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.MetricsToken;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.deploy.setup.credentials.SharedSecret;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.StalledDevices;
+import ninebark.storagenode.shard.DiskIdentity;
+import ninebark.storagenode.shard.LocalDisks;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The folders that the configuration lists as disks. The data folder holds a symbolic link to each,
+ * so that all disks of a server are in one place. A link never changes: a new drive is mounted
+ * where the old one was.
+ */
+public final class DiskFolders {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskFolders.class);
+
+  /**
+   * Folder of a disk for the data folder of the server: if the server has no other one, or if the
+   * device of the other one has failed.
+   */
+  private static final String SUBSTITUTE = "server";
+
+  private static final String SOURCE = "configuration of disks";
+
+  /** Secret files of the data folder, which any half of the disks can restore. */
+  private static final List<SharedSecret> SECRETS =
+      List.of(new SharedSecret("credentials"), new SharedSecret(RootKey.FILE));
+
+  private DiskFolders() {}
+
+  /**
+   * Returns the data folder of a server that has no other place than its disks. It is on the first
+   * disk, until that one fails.
+   */
+  public static Path dataFolderOn(List<Path> disks) {
+    return disks.getFirst().resolve(SUBSTITUTE);
+  }
+
+  /** Returns true if the data folder is on any of the disks. */
+  public static boolean hasDataOnDisk(NinebarkConfig config) {
+    return config.disks().stream().anyMatch(disk -> config.data().equals(disk.resolve(SUBSTITUTE)));
+  }
+
+  /**
+   * Checks folders that a command line names as drives. A start before the drives are mounted must
+   * not begin a new store on the system disk.
+   *
+   * @param isTrial true if the system disk may be used
+   */
+  public static void checkNamed(List<Path> disks, boolean isTrial) throws ConfigException {
+    if (disks.stream().distinct().count() < disks.size()) {
+      throw new ConfigException(SOURCE, List.of("found a folder twice"));
+    }
+    boolean isNew = disks.stream().noneMatch(disk -> Files.exists(disk.resolve("identity")));
+    if (isNew && !isTrial) {
+      refuse(
+          disks.stream()
+              .filter(disk -> Drives.of(disk).mountPoint().equals("/"))
+              .map(
+                  disk ->
+                      disk
+                          + ": found a folder of the system disk, expected a drive; is it mounted?"
+                          + " To try folders of the system disk, write this to ninebark.yaml:"
+                          + " disks: "
+                          + disks)
+              .limit(1)
+              .toList());
+    }
+  }
+
+  /** Returns the number of disks of each AZ. Folders are assigned to the AZs in turn. */
+  public static List<LocalDisks.Layout> layout(NinebarkConfig config) {
+    if (config.disks().isEmpty()) {
+      return ClusterPlan.layout(config.topology());
+    }
+    int azs = Math.min(config.topology().azCount(), config.disks().size());
+    var layout = new ArrayList<LocalDisks.Layout>();
+    for (int az = 0; az < azs; az++) {
+      int count = Math.ceilDiv(config.disks().size() - az, azs);
+      layout.add(new LocalDisks.Layout("az-" + (az + 1), "node-" + (az + 1), count));
+    }
+    return layout;
+  }
+
+  /**
+   * Opens the data folder of a server and creates the missing links. If the folder is new, but
+   * disks are in use, it was lost: then the disks supply the cluster, the root credentials and the
+   * root key.
+   *
+   * @throws ConfigException if a new disk is missing or not empty
+   */
+  public static DataFolder open(NinebarkConfig config) throws IOException, ConfigException {
+    var identities = identities(config);
+    var root = usableRoot(config, identities.keySet());
+    boolean isNew = Files.notExists(root.resolve("FORMAT"));
+    var cluster = identities.values().stream().filter(_ -> isNew).map(DiskIdentity::cluster);
+    var data = DataFolder.open(root, cluster.findFirst());
+    try {
+      if (!config.disks().isEmpty()) {
+        link(data.disks(), config, layout(config), identities);
+      }
+      for (var secret : SECRETS) {
+        restore(secret, data.root().resolve(secret.name()), identities.keySet());
+      }
+      return data;
+    } catch (IOException | ConfigException | RuntimeException failure) {
+      data.close();
+      throw failure;
+    }
+  }
+
+  /**
+   * Creates the missing links to the disks of a storage node, which are all in its AZ.
+   *
+   * @return true if each of the configured folders is a disk already
+   * @throws ConfigException if a new disk is missing or not empty
+   */
+  public static boolean linkNode(DataFolder data, NinebarkConfig config, LocalDisks.Layout layout)
+      throws IOException, ConfigException {
+    var identities = identities(config);
+    link(data.disks(), config, List.of(layout), identities);
+    return identities.size() == config.disks().size();
+  }
+
+  /** Returns the identities of the disks that can be read, by folder. */
+  private static Map<Path, DiskIdentity> identities(NinebarkConfig config) throws IOException {
+    var identities = new HashMap<Path, DiskIdentity>();
+    for (var folder : responding(config)) {
+      try {
+        LocalDisks.identity(folder).ifPresent(found -> identities.put(absolute(folder), found));
+      } catch (IOException unreadable) {
+        LOG.warn("{}: cannot be read", folder, unreadable);
+      }
+    }
+    return identities;
+  }
+
+  /** Returns the folders of the disks whose devices respond. */
+  private static List<Path> responding(NinebarkConfig config) throws IOException {
+    var stalled = StalledDevices.among(config.disks());
+    return config.disks().stream().filter(folder -> !stalled.contains(folder)).toList();
+  }
+
+  private static void restore(SharedSecret secret, Path file, Set<Path> disks) throws IOException {
+    if (Files.exists(file)) {
+      return;
+    }
+    var text = secret.find(disks);
+    if (text.isPresent()) {
+      Folders.writePrivately(file, text.get());
+    } else if (secret.hasShares(disks)) {
+      throw new IOException(
+          file
+              + " is missing, and too few disks can be read to restore it: half of them are needed."
+              + " Mount the others, or put a copy of the file there");
+    }
+  }
+
+  /**
+   * Returns the configured data folder. If its device takes no writes, returns a folder on a disk
+   * instead, preferably the one that an earlier start has used.
+   */
+  private static Path usableRoot(NinebarkConfig config, Set<Path> disks)
+      throws IOException, ConfigException {
+    if (hasDataOnDisk(config)) {
+      return rootOnDisk(config, disks);
+    }
+    try {
+      if (StalledDevices.contain(config.data().resolve(DataFolder.INDEX))) {
+        throw new IOException(config.data() + ": its device does not respond");
+      }
+      DataFolder.requireWritable(config.data());
+      return config.data();
+    } catch (AccessDeniedException | FileAlreadyExistsException mistake) {
+      throw mistake;
+    } catch (IOException fault) {
+      var other = substitute(disks).orElseThrow(() -> fault);
+      LOG.error("data folder {}: cannot be used, using {} instead", config.data(), other, fault);
+      return other;
+    }
+  }
+
+  /** Returns the data folder of a server that has it on one of its disks. */
+  private static Path rootOnDisk(NinebarkConfig config, Set<Path> disks)
+      throws IOException, ConfigException {
+    if (!disks.isEmpty()) {
+      return substitute(disks)
+          .orElseThrow(() -> new IOException("found no disk that takes writes"));
+    }
+    // The first start. A mistake must not leave a folder on one of the drives.
+    var problems = new ArrayList<String>();
+    for (var disk : config.disks()) {
+      obstacle(config, disk).ifPresent(problems::add);
+    }
+    refuse(problems);
+    // An interrupted first start may have had the drives in another order.
+    return config.disks().stream()
+        .map(disk -> disk.resolve(SUBSTITUTE))
+        .filter(Files::exists)
+        .findFirst()
+        .orElse(config.data());
+  }
+
+  /**
+   * Returns a usable data folder on one of the disks: the one with which a server ran last, or else
+   * a new one.
+   */
+  private static Optional<Path> substitute(Set<Path> disks) throws IOException {
+    var epochs = new HashMap<Path, Long>();
+    var lastUses = new HashMap<Path, FileTime>();
+    for (var disk : disks) {
+      var folder = disk.resolve(SUBSTITUTE);
+      // A folder that was copied back from an older state has a new time, but not a new epoch.
+      epochs.put(folder, IndexMirrors.epoch(folder.resolve(DataFolder.INDEX)));
+      // A start that was refused has not created this file.
+      boolean wasUsed = Files.exists(folder.resolve(MetricsToken.FILE));
+      lastUses.put(folder, wasUsed ? Files.getLastModifiedTime(folder) : FileTime.fromMillis(0));
+    }
+    var candidates =
+        lastUses.keySet().stream()
+            .sorted(
+                Comparator.<Path, Long>comparing(epochs::get)
+                    .thenComparing(lastUses::get)
+                    .reversed()
+                    .thenComparing(Path::toString))
+            .toList();
+    for (var folder : candidates) {
+      try {
+        DataFolder.requireWritable(folder);
+        return Optional.of(folder);
+      } catch (IOException faulty) {
+        LOG.warn("{}: cannot be used as data folder", folder, faulty);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static void refuse(List<String> problems) throws ConfigException {
+    if (!problems.isEmpty()) {
+      throw new ConfigException(SOURCE, problems);
+    }
+  }
+
+  /** Returns the reason why a folder without a disk cannot become a new disk. */
+  private static Optional<String> obstacle(NinebarkConfig config, Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return Optional.of("disks: " + folder + ": found no folder; is the drive mounted?");
+    }
+    if (Files.getFileStore(folder).isReadOnly()) {
+      return Optional.of("disks: " + folder + ": its file system is read-only");
+    }
+    if (!Files.isReadable(folder) || !Files.isWritable(folder)) {
+      return Optional.of(
+          "disks: %1$s: the user %2$s may not write to it; run: sudo chown %2$s: %1$s"
+              .formatted(folder, System.getProperty("user.name")));
+    }
+    var found = DataFolder.foreignContent(folder, Set.of("lost+found", SUBSTITUTE));
+    if (found.isPresent()) {
+      return Optional.of(
+          "disks: %s: found %s, expected an empty folder for a new disk"
+              .formatted(folder, found.get()));
+    }
+    // Without this check, the data of a drive that is not mounted would fill the system disk.
+    return Drives.of(folder).isMounted()
+        ? Optional.empty()
+        : config.disks().stream()
+            .filter(other -> Drives.of(other).isMounted())
+            .findFirst()
+            .map(
+                other ->
+                    "disks: %s: found a folder of %s, expected a drive as at %s; is it mounted?"
+                        .formatted(folder, Drives.of(folder).mountPoint(), other));
+  }
+
+  /**
+   * Requires that the configuration lists all disks of the store. Without some of them, a start
+   * would look as if these had failed, or would use them although they are not listed.
+   */
+  public static void requireAll(NinebarkConfig config, DataFolder data, ClusterMap map)
+      throws IOException, ConfigException {
+    if (config.disks().isEmpty()) {
+      return;
+    }
+    var found =
+        identities(config).values().stream().map(DiskIdentity::disk).collect(Collectors.toSet());
+    var listed =
+        config.disks().stream()
+            .flatMap(folder -> Stream.of(absolute(folder).toString(), Drives.of(folder).folder()))
+            .collect(Collectors.toSet());
+    var own = Drives.of(data.disks()).folder();
+    refuse(
+        map.disks().stream()
+            .filter(disk -> !found.contains(disk.disk()))
+            .filter(disk -> !map.failed().contains(disk.disk()))
+            .map(disk -> Map.entry(disk.disk().toString().substring(0, 8), disk.drive().folder()))
+            .filter(disk -> !disk.getValue().isEmpty() && !listed.contains(disk.getValue()))
+            .filter(disk -> !Path.of(disk.getValue()).startsWith(own))
+            .map(
+                disk ->
+                    ("disks: %1$s is missing, which holds disk %2$s of this store; name all its"
+                            + " drives, also failed ones. To give it up, start with it, then run"
+                            + " 'ninebark disk drain %2$s --yes' and 'ninebark disk remove %2$s'")
+                        .formatted(disk.getValue(), disk.getKey()))
+            .toList());
+  }
+
+  private static Path absolute(Path folder) {
+    return folder.toAbsolutePath().normalize();
+  }
+
+  /**
+   * Shares the secrets among the disks, so that they survive the loss of the data folder. Deletes
+   * substitutes of the data folder that an earlier start has used.
+   */
+  public static void prepareForLoss(DataFolder data, NinebarkConfig config) throws IOException {
+    var disks = new ArrayList<Path>();
+    for (var folder : responding(config)) {
+      try {
+        if (LocalDisks.identity(folder).isPresent()) {
+          disks.add(folder);
+          var substitute = folder.resolve(SUBSTITUTE);
+          // The configuration may name the folder in another way, such as by a relative path.
+          if (Files.exists(substitute) && !Files.isSameFile(data.root(), substitute)) {
+            Folders.delete(substitute);
+          }
+        }
+      } catch (IOException offline) {
+        LOG.warn("{}: cannot be prepared for a loss of the data folder", folder, offline);
+      }
+    }
+    for (var secret : SECRETS) {
+      var file = data.root().resolve(secret.name());
+      try {
+        if (Files.exists(file)) {
+          secret.store(Files.readString(file), disks);
+        }
+      } catch (IOException offline) {
+        LOG.warn("{}: cannot be shared among the disks", file, offline);
+      }
+    }
+  }
+
+  /**
+   * Creates the missing links.
+   *
+   * @param root the folder of disks in the data folder
+   * @param identities those of the disks in use, by folder
+   */
+  private static void link(
+      Path root,
+      NinebarkConfig config,
+      List<LocalDisks.Layout> layout,
+      Map<Path, DiskIdentity> identities)
+      throws IOException, ConfigException {
+    var linked = new HashMap<Path, Path>();
+    var counts = new HashMap<String, Integer>();
+    boolean hasOwnFolders = false;
+    for (var part : layout) {
+      Files.createDirectories(root.resolve(part.az()));
+      counts.put(part.az(), 0);
+    }
+    // With fewer disks than before, the layout may lack an AZ.
+    try (var entries = Files.walk(root, 2)) {
+      for (var entry : entries.filter(one -> one.getParent().getParent().equals(root)).toList()) {
+        if (Files.isSymbolicLink(entry)) {
+          linked.put(Files.readSymbolicLink(entry), entry);
+          counts.computeIfPresent(
+              entry.getParent().getFileName().toString(), (_, count) -> count + 1);
+        } else {
+          hasOwnFolders = true;
+        }
+      }
+    }
+    if (hasOwnFolders && linked.isEmpty() && identities.isEmpty()) {
+      throw new ConfigException(
+          SOURCE,
+          List.of(
+              "disks: this store was started without this key before, and keeps its data in "
+                  + root
+                  + "; set 'data' to a new folder to start on these disks, and copy what you need"
+                  + " with 'ninebark migrate'"));
+    }
+    // The missing links of a lost data folder are no new disks.
+    boolean isRestored = linked.isEmpty() && !identities.isEmpty();
+    var fresh = new ArrayList<Path>();
+    var problems = new ArrayList<String>();
+    var responding = responding(config);
+    for (var named : config.disks()) {
+      var folder = absolute(named);
+      if (!responding.contains(named)) {
+        // It is used when it responds again.
+        if (!linked.containsKey(folder)) {
+          fresh.add(folder);
+        }
+      } else if (isRestored && !identities.containsKey(folder)) {
+        // Its link makes the next start expect a disk there, and not a new one.
+        fresh.add(folder);
+        LOG.warn("{}: found no disk, starting without it", folder);
+      } else if (!linked.containsKey(folder)) {
+        fresh.add(folder);
+        if (!identities.containsKey(folder)) {
+          obstacle(config, folder).ifPresent(problems::add);
+        }
+      }
+    }
+    refuse(problems);
+    for (var folder : fresh) {
+      if (!isRestored && !Drives.of(folder).isMounted()) {
+        LOG.warn(
+            "{} is not a mount point: the disk shares the drive of {}", folder, folder.getParent());
+      }
+      link(root, folder, Optional.ofNullable(identities.get(folder)), counts);
+    }
+  }
+
+  private static void link(
+      Path root, Path folder, Optional<DiskIdentity> identity, Map<String, Integer> counts)
+      throws IOException {
+    var az =
+        identity
+            .map(DiskIdentity::az)
+            .orElseGet(
+                () ->
+                    counts.entrySet().stream()
+                        .min(
+                            Map.Entry.<String, Integer>comparingByValue()
+                                .thenComparing(Map.Entry.comparingByKey()))
+                        .orElseThrow()
+                        .getKey());
+    Files.createDirectories(root.resolve(az));
+    int number = 0;
+    while (Files.exists(
+        root.resolve(az).resolve("disk-" + number), java.nio.file.LinkOption.NOFOLLOW_LINKS)) {
+      number++;
+    }
+    Files.createSymbolicLink(root.resolve(az).resolve("disk-" + number), folder);
+    counts.merge(az, 1, Integer::sum);
+    Folders.sync(root.resolve(az));
+  }
+}

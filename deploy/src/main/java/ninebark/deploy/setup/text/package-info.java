@@ -1,0 +1,2 @@
+/** Formats tables and quantities that commands print. Knows no command. */
+package ninebark.deploy.setup.text;

@@ -1,6 +1,0 @@
-/**
- * The state of the store: collected from all its parts, evaluated by pure functions, and served to
- * people, scripts and metrics. Changes nothing. Start with {@link
- * ninebark.deploy.status.StatusEvaluation}.
- */
-package ninebark.deploy.status;

@@ -1,2 +1,0 @@
-/** Formats tables and quantities that commands print. Knows no command. */
-package ninebark.deploy.text;

@@ -1,6 +1,0 @@
-/**
- * Exports the traces of requests to OpenTelemetry. No other package uses its libraries.
- *
- * <p>Start at {@link ninebark.deploy.traces.TraceExport}.
- */
-package ninebark.deploy.traces;

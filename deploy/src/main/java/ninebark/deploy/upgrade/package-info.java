@@ -1,2 +1,0 @@
-/** The command {@code ninebark upgrade} and its admin pages. */
-package ninebark.deploy.upgrade;

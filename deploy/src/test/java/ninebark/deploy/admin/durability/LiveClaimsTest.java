@@ -1,0 +1,343 @@
+package ninebark.deploy.admin.durability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import ninebark.deploy.setup.config.DurabilityConfig;
+import ninebark.erasure.Scheme;
+import ninebark.erasure.durability.ClosedForm;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
+import org.junit.jupiter.api.Test;
+
+class LiveClaimsTest {
+  private static final long YEAR = Duration.ofHours(8766).toMillis();
+  private static final DurabilityConfig CONFIG = new DurabilityConfig(1.6, Map.of("STANDARD", 9.0));
+  private static final FailureStatistics NOTHING = FailureStatistics.none(Instant.EPOCH);
+
+  private static FailureStatistics measured(int diskYears, int failed, Duration each) {
+    return new FailureStatistics(
+        Instant.EPOCH, diskYears * YEAR, failed, failed * each.toMillis(), 0, 0, 0, 0, 0);
+  }
+
+  /** Returns a map with eight disks and one group of RS(6,2). Each digit is the AZ of one disk. */
+  private static ClusterMap map(String azs) {
+    List<DiskLocation> places = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      var az = "az-" + azs.charAt(i);
+      places.add(new DiskLocation(new DiskId(new UUID(0, i)), "node-" + i, "rack", az, 1));
+    }
+    var group =
+        new PlacementGroup(
+            new GroupId(0), Scheme.rs(6, 2), places.stream().map(DiskLocation::disk).toList());
+    return new ClusterMap(new UUID(1, 1), 1, places, List.of(group));
+  }
+
+  private static LiveClaims.Snapshot snapshot(FailureStatistics measured) {
+    return new LiveClaims.Snapshot(
+        map("11223344"),
+        measured,
+        Duration.ofMinutes(15),
+        Duration.ofDays(7),
+        Map.of(),
+        _ -> false,
+        3,
+        Duration.ofMinutes(10),
+        true);
+  }
+
+  private static LiveClaims.ClassClaim claim(LiveClaims.Snapshot snapshot) {
+    return LiveClaims.of(snapshot, StorageClasses.of(Map.of("STANDARD", Scheme.rs(6, 2))), CONFIG)
+        .getFirst();
+  }
+
+  @Test
+  void an_absent_disk_lowers_the_durability() {
+    var whole = claim(snapshot(NOTHING));
+    var offline = whole;
+    for (int missing = 1; missing <= 3; missing++) {
+      int count = missing;
+      var snapshot =
+          new LiveClaims.Snapshot(
+              map("11223344"),
+              NOTHING,
+              Duration.ofMinutes(15),
+              Duration.ofDays(7),
+              Map.of(),
+              disk -> disk.value().getLeastSignificantBits() < count,
+              3,
+              Duration.ofMinutes(10),
+              true);
+      var weaker = claim(snapshot);
+      assertThat(weaker.nines()).isLessThan(offline.nines());
+      assertThat(weaker.missingShards()).isEqualTo(missing);
+      assertThat(weaker.isBelowGoal()).isTrue();
+      assertThat(weaker.first().claim())
+          .describedAs("for complete stripes")
+          .isEqualTo(whole.first().claim());
+      offline = weaker;
+    }
+    assertThat(offline.nines().value()).isZero();
+  }
+
+  @Test
+  void without_measurements_the_claim_uses_the_assumptions() {
+    var claim = claim(snapshot(NOTHING)).first().claim();
+    assertThat(claim.assumptions().disks().perYear()).isCloseTo(0.016, within(1e-12));
+    assertThat(claim.assumptions().meanTimeToRepair()).isEqualTo(Duration.ofHours(6));
+    assertThat(claim.assumptions().latent().perShard().perYear()).isCloseTo(1e-4, within(1e-12));
+    assertThat(claim.assumptions().layout().orElseThrow().shardsPerAz())
+        .containsExactly(2, 2, 2, 2);
+    // The same as 'ninebark durability' calculates for these assumptions.
+    assertThat(claim.ninesPerStripe().value()).isBetween(9.4, 9.6);
+    assertThat(new ClosedForm().estimate(claim.assumptions().stripe()).lossPerYear())
+        .isCloseTo(claim.devices().lossPerYear(), within(claim.devices().lossPerYear() * 0.01));
+  }
+
+  @Test
+  void a_year_has_one_day_in_the_encoding_of_uploads_and_the_index_may_be_lost() {
+    var classes =
+        new StorageClasses(
+            Map.of(
+                "STANDARD",
+                new StorageClass.Available(
+                    StripeKind.of(Scheme.rs(6, 2)),
+                    StripeKind.of(Scheme.rs(10, 4)),
+                    Optional.empty())));
+    var one = LiveClaims.of(snapshot(NOTHING), classes, CONFIG).getFirst();
+    double day = one.first().claim().lossPerStripeYear() / 365.25;
+    assertThat(one.nines().value()).isCloseTo(-Math.log10(day), within(0.01)).isGreaterThan(11.9);
+    var before = snapshot(NOTHING);
+    var single =
+        new LiveClaims.Snapshot(
+            before.map(),
+            NOTHING,
+            before.grace(),
+            before.scrubInterval(),
+            Map.of(),
+            before.isAbsent(),
+            1,
+            Duration.ofMinutes(10),
+            true);
+    double tenMinutes = 10 / (365.25 * 24 * 60);
+    assertThat(LiveClaims.of(single, classes, CONFIG).getFirst().nines().value())
+        .isCloseTo(-Math.log10(0.016 * tenMinutes), within(0.01));
+  }
+
+  @Test
+  void the_loss_of_an_az_is_calculated_separately() {
+    var one = claim(snapshot(NOTHING));
+    // Without redundancy after an AZ loss, any of the 6 needed disks that fails before the repair
+    // is fatal.
+    double days = 7 + 0.25;
+    double loss = 4 * 1e-4 * 6 * 0.016 * days / 365.25;
+    assertThat(one.ninesWithAzLoss().orElseThrow().value())
+        .isCloseTo(-Math.log10(loss), within(0.1));
+    assertThat(one.first().claim().ninesPerStripe().value()).isBetween(9.4, 9.6);
+    assertThat(one.isBelowGoal()).isFalse();
+    var fatal =
+        new LiveClaims.Snapshot(
+            map("11122334"),
+            NOTHING,
+            Duration.ofMinutes(15),
+            Duration.ofDays(7),
+            Map.of(),
+            _ -> false,
+            3,
+            Duration.ofMinutes(10),
+            true);
+    assertThat(claim(fatal).ninesWithAzLoss().orElseThrow().value())
+        .isCloseTo(-Math.log10(1e-4), within(0.1));
+  }
+
+  @Test
+  void the_failure_rate_depends_more_on_measurements_the_longer_they_are() {
+    assertThat(LiveClaims.diskRate(measured(1, 0, Duration.ZERO), CONFIG).perYear())
+        .isCloseTo(1.6 / 101, within(1e-9));
+    assertThat(LiveClaims.diskRate(measured(900, 90, Duration.ofHours(1)), CONFIG).perYear())
+        .isCloseTo(91.6 / 1000, within(1e-9));
+  }
+
+  @Test
+  void measured_times_replace_the_assumed_time_to_repair() {
+    var offline = measured(100, 2, Duration.ofDays(2));
+    var measured =
+        offline.plus(new FailureStatistics(Instant.EPOCH, 0, 0, 0, 0, 0, 10, 600_000, 1_200_000));
+    assertThat(LiveClaims.missingTime(snapshot(measured)))
+        .isEqualTo(Duration.ofDays(2).plusMinutes(3));
+    assertThat(claim(snapshot(measured)).first().claim().ninesPerStripe())
+        .isLessThan(claim(snapshot(NOTHING)).first().claim().ninesPerStripe());
+  }
+
+  @Test
+  void the_claim_uses_the_layout_of_the_group_that_an_az_loss_affects_most() {
+    var even = map("11223344");
+    var uneven = map("11122334");
+    var both =
+        new ClusterMap(even.cluster(), 1, uneven.disks(), List.of(uneven.groups().getFirst()));
+    var snapshot =
+        new LiveClaims.Snapshot(
+            both,
+            NOTHING,
+            Duration.ofMinutes(15),
+            Duration.ofDays(7),
+            Map.of(),
+            _ -> false,
+            3,
+            Duration.ofMinutes(10),
+            true);
+    assertThat(
+            claim(snapshot)
+                .first()
+                .claim()
+                .assumptions()
+                .layout()
+                .orElseThrow()
+                .remainingRedundancyWithoutWorst())
+        .isEqualTo(-1);
+  }
+
+  @Test
+  void a_storage_class_for_one_device_class_uses_only_the_groups_of_that_device_class() {
+    var places = new ArrayList<DiskLocation>();
+    var groups = new ArrayList<PlacementGroup>();
+    for (var azs : List.of("11223344", "11122334")) {
+      int first = places.size();
+      for (var place : map(azs).disks()) {
+        places.add(
+            new DiskLocation(
+                    new DiskId(new UUID(1, places.size())),
+                    place.node(),
+                    place.rack(),
+                    place.az(),
+                    1)
+                .withDeviceClass(Optional.of(first == 0 ? "flash" : "spinning")));
+      }
+      groups.add(
+          new PlacementGroup(
+              new GroupId(groups.size()),
+              Scheme.rs(6, 2),
+              places.subList(first, places.size()).stream().map(DiskLocation::disk).toList()));
+    }
+    var snapshot =
+        new LiveClaims.Snapshot(
+            new ClusterMap(new UUID(1, 1), 1, places, groups),
+            NOTHING,
+            Duration.ofMinutes(15),
+            Duration.ofDays(7),
+            Map.of(),
+            _ -> false,
+            3,
+            Duration.ofMinutes(10),
+            true);
+    var flash = new StripeKind(Scheme.rs(6, 2), Optional.of("flash"), Optional.empty());
+    var claims =
+        LiveClaims.of(
+            snapshot,
+            new StorageClasses(
+                Map.of(
+                    "STANDARD",
+                    new StorageClass.Available(Scheme.rs(6, 2), Optional.empty()),
+                    "FAST",
+                    new StorageClass.Available(flash, flash, Optional.empty()))),
+            CONFIG);
+    assertThat(claims.stream().map(one -> one.first().groupCount())).containsExactly(1, 2);
+    assertThat(
+            claims.stream()
+                .map(
+                    one ->
+                        one.first()
+                            .claim()
+                            .assumptions()
+                            .layout()
+                            .orElseThrow()
+                            .remainingRedundancyWithoutWorst()))
+        .containsExactly(0, -1);
+  }
+
+  @Test
+  void the_worst_bucket_is_the_one_with_the_most_stripes() {
+    var claims = List.of(claim(snapshot(NOTHING)));
+    var worst =
+        LiveClaims.worst(
+                List.of(
+                    new LiveClaims.BucketSize("empty", 0, 0),
+                    new LiveClaims.BucketSize("few", 10, 1 << 20),
+                    new LiveClaims.BucketSize("many", 1_000_000, 1L << 40)),
+                claims,
+                4 << 20,
+                Duration.ofMinutes(10))
+            .orElseThrow();
+    assertThat(worst.name()).isEqualTo("many");
+    assertThat(worst.maxStripes()).isEqualTo(1_000_000 + (1 << 18));
+    var encoding = claims.getFirst().first();
+    // Each group, and each ten minutes of the index, is lost as a whole.
+    double loss =
+        encoding.claim().lossPerStripeYear() * encoding.groupCount()
+            + claims.getFirst().indexLossPerYear() * 8766 * 6;
+    assertThat(worst.stripesPerLoss() * loss / claims.getFirst().lossPerYear())
+        .as("how often times how much is the mean")
+        .isCloseTo(worst.maxStripes(), within(0.1));
+    assertThat(worst.nines().value()).isCloseTo(-Math.log10(loss), within(0.001));
+    assertThat(
+            LiveClaims.worst(
+                List.of(new LiveClaims.BucketSize("empty", 0, 0)),
+                claims,
+                4 << 20,
+                Duration.ofMinutes(10)))
+        .isEmpty();
+  }
+
+  @Test
+  void a_storage_class_below_its_goal_is_reported_in_metrics_and_on_the_page() throws IOException {
+    var meters = new SimpleMeterRegistry();
+    var index = new MemoryIndex();
+    var owner = new AccountId("owner");
+    index.submit(new Command.CreateBucket(new BucketName("bucket"), owner, "us-east-1"));
+    var seen = new LiveClaims.Snapshot[] {snapshot(NOTHING)};
+    try (var live =
+        new DurabilityMonitor(
+            () -> seen[0],
+            StorageClasses.of(Map.of("STANDARD", Scheme.rs(6, 2))),
+            CONFIG,
+            index,
+            new AllBuckets(index, () -> List.of(owner)),
+            4 << 20,
+            meters)) {
+      live.checkGoals();
+      assertThat(meters.get("ninebark.durability.below.goal").gauge().value()).isZero();
+      assertThat(meters.get("ninebark.durability.nines").gauge().value()).isBetween(9.4, 9.6);
+      seen[0] = snapshot(measured(10, 5, Duration.ofDays(3)));
+      live.checkGoals();
+      assertThat(meters.get("ninebark.durability.below.goal").gauge().value()).isEqualTo(1);
+      var view = AdminJson.read(AdminJson.write(live.view()), LiveView.class);
+      assertThat(view.classes().getFirst().belowGoal()).isTrue();
+      assertThat(view.measured().failedDiskCount()).isEqualTo(5);
+      assertThat(view.worstBucket()).as("all buckets are empty").isEmpty();
+      assertThat(view.text(false))
+          .contains("BELOW THE GOAL", "5 disks failed in 10.0 disk-years", "nines with AZ loss");
+    }
+  }
+}

@@ -1,0 +1,613 @@
+package ninebark.deploy.admin.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import ninebark.erasure.Scheme;
+import ninebark.erasure.ShardSet;
+import ninebark.gateway.record.RequestFailures;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Partition;
+import ninebark.metadata.PartitionUse;
+import ninebark.metadata.Quota;
+import ninebark.metadata.SplitLimits;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.quota.QuotaUse;
+import ninebark.scrubber.repair.Repairer;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
+
+class StatusEvaluationTest {
+  private static final String ENDPOINT = "https://s3.example.org:9000";
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Scheme SCHEME = Scheme.rs(6, 2);
+  private static final GroupId GROUP = new GroupId(7);
+
+  private final List<DiskLocation> places = new ArrayList<>();
+  private final Map<DiskId, StatusSnapshot.Disk> disks = new HashMap<>();
+  private final Map<String, String> nodesOffline = new HashMap<>();
+  private final Map<GroupId, Set<ShardSet>> missing = new HashMap<>();
+  private Replicas replicas = new Replicas.Single(IndexMirrors.State.COMPLETE, Optional.empty());
+  private Instant oldestUnverified = NOW;
+  private boolean isBackgroundLeader = true;
+  private Map<Integer, Integer> repair = Map.of();
+  private boolean waitsForDisks;
+  private boolean hasLocalDisks;
+  private StatusSnapshot.Trouble trouble = StatusSnapshot.Trouble.NONE;
+
+  /** The components of {@link StatusSnapshot.Trouble}, without any trouble at first. */
+  private static final class Troubles {
+    private Optional<RequestFailures.Recent> requests = Optional.empty();
+    private Optional<String> indexShortage = Optional.empty();
+    private Duration clockJump = Duration.ZERO;
+    private List<QuotaUse> quotas = List.of();
+    private Optional<Instant> certificateExpiry = Optional.empty();
+    private KeyStatus keys = KeyStatus.OK;
+    private List<String> refused = List.of();
+    private List<PartitionList.Row> partitions = List.of();
+  }
+
+  /** Returns the trouble that a test sets, and no other. */
+  private static StatusSnapshot.Trouble only(Consumer<Troubles> change) {
+    var all = new Troubles();
+    change.accept(all);
+    return new StatusSnapshot.Trouble(
+        all.requests,
+        all.indexShortage,
+        all.clockJump,
+        all.quotas,
+        all.certificateExpiry,
+        all.keys,
+        Optional.empty(),
+        List.of(),
+        List.of(),
+        all.refused,
+        List.of(),
+        all.partitions);
+  }
+
+  /** Creates eight nodes with one disk each in four AZs, and one placement group of all disks. */
+  StatusEvaluationTest() {
+    for (int i = 0; i < 8; i++) {
+      add(i);
+    }
+  }
+
+  private void add(int disk) {
+    var id = new DiskId(new UUID(disk, disk));
+    places.add(new DiskLocation(id, "node-" + disk, "rack", "az-" + (disk % 4 + 1), 1));
+    is(disk, DiskState.UP, 10);
+  }
+
+  private void is(int disk, DiskState state, long used) {
+    disks.put(
+        new DiskId(new UUID(disk, disk)),
+        new StatusSnapshot.Disk(
+            new DiskStatus(state, Optional.empty(), 100, used, 100 - used, used, 0, 1, 0),
+            DeviceClass.FLASH,
+            DiskLocation.UNKNOWN_INCARNATION,
+            state != DiskState.OFFLINE));
+  }
+
+  private void fails(int disk, DiskState state, DiskFault fault) {
+    disks.put(
+        new DiskId(new UUID(disk, disk)),
+        new StatusSnapshot.Disk(
+            new DiskStatus(state, Optional.of(fault), 100, 0, 0, 0, 0, 1, 0),
+            DeviceClass.FLASH,
+            DiskLocation.UNKNOWN_INCARNATION,
+            state != DiskState.OFFLINE));
+  }
+
+  private void offline(int disk) {
+    disks.remove(new DiskId(new UUID(disk, disk)));
+    nodesOffline.put("node-" + disk, "connection refused");
+  }
+
+  private void replica(String name, String az, boolean leads, Duration silence) {
+    var all =
+        new ArrayList<>(
+            replicas instanceof Replicas.Reported(var known) ? known : List.<Replicas.Replica>of());
+    all.add(new Replicas.Replica(name, az, leads, silence, 0));
+    replicas = new Replicas.Reported(all);
+  }
+
+  private final Set<DiskId> lost = new HashSet<>();
+  private final Map<Integer, DiskId> handoffDisks = new HashMap<>();
+
+  private StatusEvaluation evaluated() {
+    return StatusEvaluation.of(snapshot());
+  }
+
+  private StatusSnapshot snapshot() {
+    var group =
+        new PlacementGroup(
+                GROUP, SCHEME, places.stream().map(DiskLocation::disk).limit(SCHEME.n()).toList())
+            .withHandoffDisks(handoffDisks);
+    var map =
+        new ClusterMap(new UUID(1, 1), 0, places, List.of(group))
+            .next(places, List.of(group), Set.of(), false, lost);
+    var work =
+        new StatusSnapshot.Work(
+            new Repairer.Status(repair, 0, Optional.empty(), 0, 0, false, 0, 0, 0),
+            waitsForDisks,
+            missing,
+            Optional.empty(),
+            false,
+            Optional.empty(),
+            Duration.ZERO,
+            Optional.of(oldestUnverified),
+            Duration.ofDays(7),
+            0,
+            List.of());
+    var classes =
+        List.of(
+            new ConfiguredClass(
+                "STANDARD", StripeKind.of(SCHEME), StripeKind.of(SCHEME), 1, Optional.empty()));
+    return new StatusSnapshot(
+        NOW,
+        map,
+        disks,
+        new DiskRestorations().of(map, disks, 0),
+        hasLocalDisks,
+        nodesOffline,
+        classes,
+        replicas,
+        isBackgroundLeader,
+        work,
+        trouble);
+  }
+
+  private static List<String> azsThatMayFail(StatusEvaluation now) {
+    return now.azs().stream()
+        .filter(StatusEvaluation.Az::mayFail)
+        .map(StatusEvaluation.Az::az)
+        .toList();
+  }
+
+  @Test
+  void an_evaluation_does_not_depend_on_the_one_before() {
+    var evaluation = evaluated();
+    assertThat(evaluation.next(snapshot()).kinds()).isSameAs(evaluation.kinds());
+    Runnable[] changes = {
+      () -> is(3, DiskState.FULL, 90),
+      () -> offline(2),
+      () -> missing.put(GROUP, Set.of(ShardSet.of(0, 1))),
+      () -> lost.add(new DiskId(new UUID(2, 2))),
+      () -> is(2, DiskState.UP, 0)
+    };
+    for (var change : changes) {
+      change.run();
+      var next = evaluation.next(snapshot());
+      assertThat(next).isEqualTo(evaluated());
+      assertThat(next.kinds()).isNotSameAs(evaluation.kinds());
+      evaluation = next;
+    }
+  }
+
+  @Test
+  void with_all_disks_online_everything_is_well_and_any_az_may_fail() {
+    var now = evaluated();
+    assertThat(now.health()).isEqualTo(Finding.Level.OK);
+    assertThat(now.headline()).isEqualTo("OK: everything works");
+    assertThat(azsThatMayFail(now)).containsExactly("az-1", "az-2", "az-3", "az-4");
+    assertThat(now.azs().getFirst().writes())
+        .describedAs("handoff disks take the writes")
+        .isEqualTo("continue");
+  }
+
+  @Test
+  void with_an_offline_node_only_its_own_az_may_fail() {
+    offline(1);
+    var now = evaluated();
+    assertThat(azsThatMayFail(now)).containsExactly("az-2");
+    assertThat(now.health()).isEqualTo(Finding.Level.WARNING);
+    assertThat(now.findings())
+        .extracting(Finding::what)
+        .anySatisfy(
+            what ->
+                assertThat(what).contains("node node-1 with 1 disk is offline: connection refused"))
+        .anySatisfy(
+            what ->
+                assertThat(what)
+                    .contains("if az-1 or az-3 or az-4 fails now, some objects become unreadable"));
+  }
+
+  @Test
+  void an_offline_disk_of_a_single_server_is_one_warning_without_nodes_and_azs() {
+    hasLocalDisks = true;
+    var place = places.get(3);
+    places.set(3, place.withDrive(new Drive("/mnt/d3", "/mnt/d3", "/dev/sdd1", "WD-3")));
+    fails(3, DiskState.OFFLINE, DiskFault.MISSING);
+    var now = evaluated();
+    assertThat(now.findings())
+        .containsExactly(
+            new Finding(
+                Finding.Level.WARNING,
+                "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
+                    + " mounted; 1 more disk may fail",
+                "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'"));
+    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty())))
+        .containsPattern("any 2 of 8 +1 +work")
+        .contains("7 of 8 disks are online", "S3 requests are answered at " + ENDPOINT + ".")
+        .doesNotContainIgnoringCase("node")
+        .doesNotContain("az-", "AZ");
+    lost.add(place.disk());
+    assertThat(evaluated().findings())
+        .singleElement()
+        .extracting(Finding::remedy)
+        .isEqualTo("replace the drive: 'ninebark disk replace /mnt/d3'");
+    lost.clear();
+    fails(4, DiskState.OFFLINE, DiskFault.MISSING);
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.CRITICAL);
+  }
+
+  @Test
+  void while_a_returned_disk_gets_its_shards_back_fewer_disks_may_fail() {
+    hasLocalDisks = true;
+    handoffDisks.put(0, places.get(1).disk());
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().kinds().get(StripeKind.of(SCHEME)).remainingRedundancy()).isEqualTo(1);
+  }
+
+  @Test
+  void a_failed_disk_without_a_substitute_needs_a_new_disk() {
+    offline(1);
+    lost.add(places.get(1).disk());
+    assertThat(evaluated().findings())
+        .anySatisfy(
+            finding -> {
+              assertThat(finding.what())
+                  .contains("no other disk can take over its data in 1 placement group");
+              assertThat(finding.remedy()).contains("add a disk or a node in az-2");
+            });
+  }
+
+  @Test
+  void shards_that_wait_for_repair_count_as_missing() {
+    missing.put(GROUP, Set.of(ShardSet.of(0), ShardSet.of(2)));
+    repair = Map.of(1, 2);
+    var now = evaluated();
+    assertThat(now.kinds().get(StripeKind.of(SCHEME)).remainingRedundancy()).isEqualTo(1);
+    // Some stripes miss a shard in az-1, others in az-3: no AZ may fail for both.
+    assertThat(azsThatMayFail(now)).isEmpty();
+    missing.put(GROUP, Set.of(ShardSet.of(0)));
+    assertThat(azsThatMayFail(evaluated())).containsExactly("az-1");
+  }
+
+  @Test
+  void two_offline_nodes_in_two_azs_are_trouble_although_everything_is_readable() {
+    offline(0);
+    offline(1);
+    var now = evaluated();
+    assertThat(now.health()).isEqualTo(Finding.Level.CRITICAL);
+    assertThat(now.headline()).contains("become unreadable if one more disk fails");
+    assertThat(now.kinds().get(StripeKind.of(SCHEME)).acceptsWrites()).isTrue();
+    offline(2);
+    assertThat(evaluated().findings())
+        .extracting(Finding::what)
+        .anySatisfy(what -> assertThat(what).contains("may be unreadable"));
+  }
+
+  @Test
+  void while_repair_waits_for_offline_nodes_nothing_says_that_it_runs() {
+    offline(0);
+    offline(1);
+    assertThat(evaluated().findings())
+        .describedAs("with as many disks as shards, no other disk can take any")
+        .extracting(Finding::remedy)
+        .anySatisfy(remedy -> assertThat(remedy).contains("is not repaired elsewhere"))
+        .noneSatisfy(remedy -> assertThat(remedy).contains("being repaired"));
+    add(8);
+    add(9);
+    assertThat(evaluated().findings())
+        .extracting(Finding::remedy)
+        .anySatisfy(remedy -> assertThat(remedy).contains("shards are being repaired"));
+    waitsForDisks = true;
+    assertThat(evaluated().findings())
+        .extracting(Finding::remedy)
+        .anySatisfy(remedy -> assertThat(remedy).contains("run 'ninebark node fail' for each"))
+        .noneSatisfy(remedy -> assertThat(remedy).contains("being repaired"))
+        .noneSatisfy(remedy -> assertThat(remedy).contains("automatically"));
+  }
+
+  @Test
+  void a_mirror_of_the_index_that_is_being_created_needs_patience() {
+    replicas = new Replicas.Single(new IndexMirrors.State(1, true, true), Optional.empty());
+    assertThat(evaluated().headline()).contains("1 mirror of the index is being created");
+  }
+
+  @Test
+  void an_index_whose_mirror_is_on_the_same_drive_is_a_note_and_one_without_a_mirror_a_warning() {
+    replicas = new Replicas.Single(new IndexMirrors.State(0, false, true), Optional.empty());
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().findings())
+        .extracting(Finding::what)
+        .anySatisfy(what -> assertThat(what).contains("all data is on one drive"));
+    replicas = new Replicas.Single(new IndexMirrors.State(0, false, false), Optional.empty());
+    assertThat(evaluated().headline()).startsWith("WARNING: the index has no mirror");
+  }
+
+  @Test
+  void an_az_that_the_index_needs_for_its_majority_may_not_fail() {
+    replica("index-1", "az-1", true, Duration.ZERO);
+    replica("index-2", "az-2", false, Duration.ZERO);
+    replica("index-3", "az-3", false, Duration.ofSeconds(20));
+    var now = evaluated();
+    assertThat(azsThatMayFail(now)).containsExactly("az-3", "az-4");
+    assertThat(now.headline()).contains("index-3").contains("if one more fails, the store stops");
+    replicas = new Replicas.Unavailable("no leader");
+    assertThat(azsThatMayFail(evaluated())).isEmpty();
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.CRITICAL);
+  }
+
+  @Test
+  void full_suspect_and_almost_full_disks_are_reported() {
+    is(0, DiskState.FULL, 99);
+    is(1, DiskState.SUSPECT, 10);
+    is(2, DiskState.UP, 90);
+    assertThat(evaluated().findings())
+        .extracting(Finding::what)
+        .anySatisfy(what -> assertThat(what).contains("is full"))
+        .anySatisfy(what -> assertThat(what).contains("failed a write"))
+        .anySatisfy(what -> assertThat(what).contains("90 % full"));
+  }
+
+  @Test
+  void a_faulty_disk_is_reported_with_the_reason() {
+    fails(0, DiskState.OFFLINE, DiskFault.MISSING);
+    fails(1, DiskState.SUSPECT, DiskFault.READ_ONLY);
+    var now = evaluated();
+    assertThat(now.findings())
+        .extracting(Finding::what)
+        .anySatisfy(
+            what ->
+                assertThat(what).contains("is offline: its folder is gone or no longer mounted"))
+        .anySatisfy(
+            what -> assertThat(what).contains("takes no writes: its file system is read-only"))
+        .noneSatisfy(what -> assertThat(what).contains("full"));
+    assertThat(azsThatMayFail(now)).containsExactly("az-1");
+  }
+
+  @Test
+  void failed_requests_a_full_index_and_a_clock_jump_are_reported() {
+    trouble =
+        only(
+            all -> all.requests = Optional.of(new RequestFailures.Recent(3, "a table is damaged")));
+    assertThat(evaluated().headline())
+        .startsWith("CRITICAL: 3 requests failed")
+        .contains("a table");
+    trouble = only(all -> all.indexShortage = Optional.of("no room"));
+    assertThat(evaluated().headline()).isEqualTo("CRITICAL: nothing can be stored: no room");
+    trouble = only(all -> all.clockJump = Duration.ofDays(700));
+    assertThat(evaluated().headline()).contains("the clock jumped ahead by 700 d");
+  }
+
+  @Test
+  void quotas_that_are_almost_full_are_reported() {
+    var quota = Optional.of(100L);
+    trouble =
+        only(
+            all ->
+                all.quotas =
+                    List.of(
+                        new QuotaUse(Quota.Scope.BUCKET, "half", 50, quota, 90, quota),
+                        new QuotaUse(Quota.Scope.BUCKET, "large", 91, quota, 0, Optional.empty()),
+                        new QuotaUse(Quota.Scope.ACCOUNT, "123", 0, Optional.empty(), 100, quota)));
+    assertThat(evaluated().headline())
+        .contains("account 123 uses 100 % of its quota; 1 other quota is more than 90 % full");
+  }
+
+  private static Optional<Partition> partition(long number, String... ids) {
+    var replicas = Stream.of(ids).map(id -> new Partition.Replica(id, "host", 1, "az")).toList();
+    return Optional.of(
+        new Partition(
+            number,
+            new UUID(0, number),
+            replicas,
+            new KeyPosition(new BucketId(1), new ObjectKey("m"))));
+  }
+
+  private static PartitionList.Row idle(Optional<Partition> partition, String... members) {
+    var group = new PartitionUse.Members(members[0], Set.of(members), Set.of(members), true);
+    var use = new PartitionUse(group, 9, 9, 0, Optional.empty(), true, Optional.empty());
+    return new PartitionList.Row(
+        partition, Optional.empty(), use, Optional.empty(), SplitLimits.DEFAULT);
+  }
+
+  /**
+   * Reports seven replicas, of which the first ones are offline. The first three have partition 4.
+   */
+  private String headlineWithOfflineReplicas(int count) {
+    var three = new String[] {"index-1", "index-2", "index-3"};
+    trouble =
+        only(
+            all ->
+                all.partitions =
+                    List.of(idle(Optional.empty(), "index-7"), idle(partition(4, three), three)));
+    for (int at = 1; at <= 7; at++) {
+      replica(
+          "index-" + at, "az-" + (1 + at % 3), at == 7, Duration.ofMinutes(at <= count ? 1 : 0));
+    }
+    return evaluated().headline();
+  }
+
+  @Test
+  void one_offline_replica_of_seven_is_the_last_that_a_partition_can_spare() {
+    assertThat(headlineWithOfflineReplicas(1)).contains("if one more fails, the store stops");
+  }
+
+  @Test
+  void a_replica_of_a_partition_that_does_not_respond_is_reported_while_its_server_does() {
+    assertThat(headlineWithOfflineReplicas(0)).startsWith("OK");
+    var three = Set.of("index-1", "index-2", "index-3");
+    var row = idle(partition(4, three.toArray(String[]::new)), "index-1");
+    var use =
+        row.use()
+            .withMembers(
+                new PartitionUse.Members("index-1", three, Set.of("index-1", "index-3"), true));
+    trouble =
+        only(
+            all ->
+                all.partitions =
+                    List.of(
+                        idle(Optional.empty(), "index-7"),
+                        new PartitionList.Row(
+                            row.partition(), row.from(), use, row.hotKey(), row.limits())));
+    assertThat(evaluated().headline())
+        .contains("partition 4 of the index lacks its replica on index-2");
+  }
+
+  @Test
+  void a_partition_without_a_majority_is_critical_although_the_first_one_has_it() {
+    assertThat(headlineWithOfflineReplicas(2))
+        .startsWith("CRITICAL")
+        .contains("partition 4 needs a majority of index-1, index-2, index-3");
+  }
+
+  @Test
+  void a_partition_with_too_much_load_is_reported_with_its_hot_key() {
+    var hottest =
+        new PartitionUse.HotKey(new KeyPosition(new BucketId(1), new ObjectKey("a.jpg")), 70);
+    var busy =
+        new PartitionUse(
+            PartitionUse.Members.alone("index-1"),
+            9,
+            9,
+            60 * 12_000,
+            Optional.of(hottest),
+            true,
+            Optional.empty());
+    var idle =
+        new PartitionUse(
+            PartitionUse.Members.alone("index-1"),
+            9,
+            9,
+            0,
+            Optional.empty(),
+            true,
+            Optional.empty());
+    trouble =
+        only(
+            all ->
+                all.partitions =
+                    List.of(
+                        new PartitionList.Row(
+                            Optional.empty(),
+                            Optional.empty(),
+                            idle,
+                            Optional.empty(),
+                            SplitLimits.DEFAULT),
+                        new PartitionList.Row(
+                            partition(2, "index-1"),
+                            Optional.empty(),
+                            busy,
+                            Optional.of("photos/a.jpg"),
+                            SplitLimits.DEFAULT)));
+    replica("index-1", "az-1", true, Duration.ZERO);
+    var now = evaluated();
+    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty())))
+        .containsPattern("2 +9 +9 B +12000/s +index-1");
+    assertThat(now.headline())
+        .contains("partition 2 of the index has a hot key")
+        .contains("12000 of 10000 requests/s, 70 % for photos/a.jpg");
+  }
+
+  @Test
+  void a_certificate_that_expires_within_two_weeks_is_reported() {
+    trouble = withCertificate(Duration.ofDays(15));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    trouble = withCertificate(Duration.ofDays(13));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.WARNING);
+    assertThat(evaluated().headline()).contains("the TLS certificate expires in 13 d");
+    trouble = withCertificate(Duration.ofDays(-1));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.CRITICAL);
+  }
+
+  @Test
+  void a_missing_copy_of_the_root_key_is_a_note_and_no_warning() {
+    trouble = only(all -> all.keys = new KeyStatus(false, true, Optional.empty(), List.of()));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().findings())
+        .extracting(Finding::remedy)
+        .containsExactly("ninebark keys backup FILE");
+  }
+
+  private static StatusSnapshot.Trouble withCertificate(Duration left) {
+    return only(all -> all.certificateExpiry = Optional.of(NOW.plus(left)));
+  }
+
+  @Test
+  void an_access_log_that_its_target_bucket_refuses_is_reported() {
+    trouble =
+        only(
+            all ->
+                all.refused = List.of("the access log of bucket web cannot be stored", "another"));
+    assertThat(evaluated().headline())
+        .startsWith("WARNING: the access log of bucket web cannot be stored; 1 other fails");
+  }
+
+  @Test
+  void late_scrubbing_is_reported_by_the_gateway_that_scrubs() {
+    oldestUnverified = NOW.minus(Duration.ofDays(15));
+    assertThat(evaluated().headline()).contains("was not read for 15 d");
+    isBackgroundLeader = false;
+    assertThat(evaluated().findings()).isEmpty();
+  }
+
+  @Test
+  void the_report_names_the_command_that_helps() {
+    fails(0, DiskState.OFFLINE, DiskFault.MISSING);
+    offline(1);
+    replica("index-1", "az-1", true, Duration.ZERO);
+    var json = AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Optional.empty()));
+    assertThat(StatusReport.of(AdminJson.read(json, StatusView.class)))
+        .startsWith("CRITICAL: ")
+        .contains("-> mount it again; to replace the drive: 'ninebark disk replace 00000000'")
+        .contains("-> start it; if it will not return: 'ninebark node fail node-1'")
+        .containsPattern("STANDARD +RS\\(6,2\\) +0 of 2 +work")
+        .containsPattern("node-1 +az-2 +OFFLINE +0 of 1")
+        .containsPattern("az-3 +fail for some objects in RS\\(6,2\\) +continue")
+        .containsPattern("index-1 +az-1 +leader +online");
+  }
+
+  @Test
+  void scripts_find_the_health_the_findings_and_the_background_leader_in_the_json() {
+    fails(0, DiskState.OFFLINE, DiskFault.MISSING);
+    var status =
+        JsonMapper.builder()
+            .build()
+            .readTree(AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Optional.empty())));
+    assertThat(status.get("health").asString()).isEqualTo("warning");
+    assertThat(status.get("headline").asString()).contains("is offline");
+    assertThat(status.get("findings").get(0).get("level").asString()).isEqualTo("warning");
+    assertThat(status.get("findings").get(0).get("what").asString()).contains("is offline");
+    assertThat(status.get("work").get("onDuty").asBoolean()).isTrue();
+  }
+}

@@ -1,0 +1,192 @@
+package ninebark.deploy.setup.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.erasure.Scheme;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.placement.Relocation;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClusterPlanTest {
+  private static final UUID CLUSTER = new UUID(0, 1);
+
+  @TempDir Path folder;
+
+  private Path write(String yaml) throws IOException {
+    return Files.writeString(folder.resolve("ninebark.yaml"), yaml);
+  }
+
+  private static Map<String, String> refusals(ClusterMap map, NinebarkConfig config) {
+    var classes = ClusterPlan.classes(map, config);
+    return classes.byName().keySet().stream()
+        .filter(name -> classes.refusal(name).isPresent())
+        .collect(Collectors.toMap(name -> name, name -> classes.refusal(name).orElseThrow()));
+  }
+
+  private static ClusterMap mapOf(NinebarkConfig config) throws ConfigException {
+    return ClusterPlan.first(
+        CLUSTER, ClusterPlan.imaginaryDisks(DiskFolders.layout(config)), config);
+  }
+
+  private NinebarkConfig withDisks(int count) throws Exception {
+    return ConfigFile.read(
+        write(
+            IntStream.range(0, count)
+                .mapToObj(disk -> "/mnt/d" + disk)
+                .collect(Collectors.joining(", ", "disks: [", "]"))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2, 'RS(1,1)', 'RS(1,1)'",
+    "3, 'RS(1,2)', 'RS(1,2)'",
+    "4, 'RS(2,2)', 'RS(2,2)'",
+    "5, 'RS(2,2)', 'RS(2,2)'",
+    "6, 'RS(4,2)', 'RS(3,3)'",
+    "7, 'RS(4,2)', 'RS(3,3)'",
+    "8, 'RS(6,2)', 'RS(5,3)'",
+    "13, 'RS(6,2)', 'RS(6,3)'",
+    "14, 'RS(6,2)', 'RS(10,4)'",
+    "24, 'RS(6,2)', 'RS(10,4)'"
+  })
+  void the_schemes_fit_the_number_of_disks(int disks, String scheme, String longTerm)
+      throws Exception {
+    var config = withDisks(disks);
+    var classes = ClusterPlan.classes(mapOf(config), config);
+    assertThat(classes.kind("STANDARD")).hasToString(scheme);
+    assertThat(classes.longTermKinds())
+        .hasSize(8)
+        .allSatisfy((_, kind) -> assertThat(kind).hasToString(longTerm));
+  }
+
+  @Test
+  void disks_that_are_added_permit_a_better_scheme() throws Exception {
+    var disks =
+        IntStream.range(0, 14)
+            .mapToObj(
+                disk ->
+                    new DiskLocation(
+                        new DiskId(new UUID(0, disk)), "node", "node", "az-" + disk % 4, 1))
+            .toList();
+    var config = NinebarkConfig.DEFAULT;
+    var map = ClusterPlan.first(CLUSTER, disks.subList(0, 4), config);
+    for (var step : new TreeMap<>(Map.of(8, "RS(5,3)", 14, "RS(10,4)")).entrySet()) {
+      var grown = Relocation.add(map, disks.subList(0, step.getKey()));
+      map = ClusterPlan.extend(((Relocation.Result.Planned) grown).map(), config);
+      assertThat(ClusterPlan.classes(map, config).longTermKinds().get("STANDARD"))
+          .hasToString(step.getValue());
+    }
+  }
+
+  @Test
+  void sixteen_disks_in_four_azs_offer_every_class_of_the_defaults() throws Exception {
+    var config = NinebarkConfig.DEFAULT;
+    var map = mapOf(config);
+    assertThat(refusals(map, config)).isEmpty();
+    assertThat(map.groups())
+        .extracting(group -> group.scheme())
+        .contains(Scheme.rs(6, 2), Scheme.rs(10, 4));
+    assertThat(ClusterPlan.sentences(map, ClusterPlan.classes(map, config), false))
+        .containsExactly(
+            "All storage classes: RS(6,2) survives any 2 disks, or 1 node, or 1 AZ on 16 disks;"
+                + " after a day RS(10,4) survives any 4 disks, or 1 node, or 1 AZ.");
+  }
+
+  private static final String MEDIA =
+      """
+      topology: {az-count: 4, disks-per-az-count: 6}
+      device-classes:
+        flash: [%s]
+      classes:
+        STANDARD: {}
+        FAST: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 1, device-class: flash}
+        CLAY: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 1, device-class: clay}
+      """;
+
+  /**
+   * Returns the positions of two or three of the six disks of each AZ. Simulated disks are numbered
+   * AZ by AZ.
+   */
+  private static String flash(int perAz) {
+    return IntStream.range(0, 24)
+        .filter(disk -> disk % 6 < perAz)
+        .mapToObj(disk -> "'" + new DiskId(new UUID(0, disk)) + "'")
+        .collect(Collectors.joining(", "));
+  }
+
+  @Test
+  void a_class_with_a_device_class_has_groups_on_such_disks_only() throws Exception {
+    var config = ConfigFile.read(write(MEDIA.formatted(flash(3))));
+    var map = mapOf(config);
+    assertThat(refusals(map, config))
+        .containsOnlyKeys("CLAY")
+        .allSatisfy((name, why) -> assertThat(why).contains("RS(6,2) on clay", "found 0"));
+    var fast = map.groups(ClusterPlan.classes(map, config).kind("FAST"));
+    assertThat(fast).hasSizeGreaterThanOrEqualTo(12);
+    assertThat(fast)
+        .allSatisfy(
+            group ->
+                assertThat(group.disks())
+                    .allMatch(disk -> map.location(disk).orElseThrow().deviceClass().isPresent()));
+    assertThat(map.groups(ClusterPlan.classes(map, config).kind("STANDARD")))
+        .hasSameElementsAs(
+            map.groups().stream().filter(group -> group.scheme().equals(Scheme.rs(6, 2))).toList());
+    assertThat(ClusterPlan.extend(map, config)).isEqualTo(map);
+  }
+
+  @Test
+  void changed_device_classes_are_in_the_next_map_and_a_disk_has_one() throws Exception {
+    var before = ConfigFile.read(write(MEDIA.formatted(flash(3))));
+    var map = mapOf(before);
+    var after = ConfigFile.read(write(MEDIA.formatted("")));
+    var next = ClusterPlan.extend(map, after);
+    assertThat(next.epoch()).isEqualTo(map.epoch() + 1);
+    assertThat(next.disks()).allMatch(place -> place.deviceClass().isEmpty());
+    assertThat(next.groups()).isEqualTo(map.groups());
+    assertThat(refusals(next, after)).containsOnlyKeys("FAST", "CLAY");
+    var twice =
+        ConfigFile.read(write("device-classes: {flash: [node-1], spinning: [node-1, node-2]}"));
+    assertThatThrownBy(() -> ClusterPlan.extend(map, twice))
+        .hasMessageContaining("flash and spinning");
+  }
+
+  @Test
+  void an_unavailable_class_is_reported_with_the_reason_and_the_others_are_available()
+      throws Exception {
+    var config =
+        ConfigFile.read(
+            write(
+                """
+                topology: {az-count: 4, disks-per-az-count: 2}
+                classes: {COLD: {scheme: "RS(10,4)"}}
+                """));
+    var map = mapOf(config);
+    assertThat(refusals(map, config))
+        .containsOnlyKeys("COLD")
+        .allSatisfy((_, reason) -> assertThat(reason).contains("expected at least 14 disks"));
+  }
+
+  @Test
+  void an_existing_plan_is_not_replaced() throws Exception {
+    var config = NinebarkConfig.DEFAULT;
+    var map = mapOf(config);
+    assertThat(ClusterPlan.extend(map, config)).isEqualTo(map);
+  }
+}

@@ -1,0 +1,82 @@
+package ninebark.deploy.setup.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.UUID;
+import ninebark.deploy.TestStore;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server whose configuration lists its disks. */
+@Tag("gate")
+class DiskFoldersTest {
+  @TempDir Path folder;
+
+  @Test
+  void root_leaves_no_files_in_the_store_of_another_user() throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    var data = folder.resolve("data");
+    DataFolder.open(data).close();
+    DataFolder.open(data).close();
+    var users = data.getFileSystem().getUserPrincipalLookupService();
+    Files.setOwner(data.resolve("FORMAT"), users.lookupPrincipalByName("daemon"));
+    assertThatThrownBy(() -> DataFolder.open(data).close())
+        .hasMessageContaining("sudo -u daemon ninebark");
+  }
+
+  @Test
+  void a_data_folder_with_the_older_rows_of_change_feeds_is_refused() throws Exception {
+    var text = "ninebark data folder, format 2\ncluster " + UUID.randomUUID() + "\n";
+    Files.writeString(folder.resolve("FORMAT"), text);
+
+    assertThatThrownBy(() -> DataFolder.open(folder).close())
+        .hasMessageContaining("found 'ninebark data folder, format 2', expected")
+        .hasMessageContaining("start the folder with the version of Ninebark that wrote it");
+  }
+
+  @Test
+  void new_disks_of_another_user_are_named_together() throws Exception {
+    assumeTrue(!System.getProperty("user.name").equals("root"), "needs another user than root");
+    var disks = new StringBuilder("disks:\n");
+    for (int i = 0; i < 4; i++) {
+      var disk = Files.createDirectory(folder.resolve("d" + i));
+      Files.setPosixFilePermissions(disk, PosixFilePermissions.fromString("r-xr-xr-x"));
+      disks.append("  - ").append(disk).append('\n');
+    }
+    assertThatThrownBy(() -> TestStore.start(folder.resolve("data"), disks.toString()).close())
+        .hasStackTraceContaining("disks: " + folder.resolve("d0") + ": the user ")
+        .hasStackTraceContaining("disks: " + folder.resolve("d3") + ": the user ");
+  }
+
+  @Test
+  void a_store_that_was_tried_without_disks_refuses_to_ignore_them() throws Exception {
+    var data = folder.resolve("data");
+    try (var store = TestStore.start(data, "");
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("tried"));
+    }
+    var disks = new StringBuilder("disks:\n");
+    for (int i = 0; i < 4; i++) {
+      disks.append("  - ").append(Files.createDirectory(folder.resolve("d" + i))).append('\n');
+    }
+
+    assertThatThrownBy(() -> TestStore.start(data, disks.toString()).close())
+        .hasStackTraceContaining("started without this key before")
+        .hasStackTraceContaining("set 'data' to a new folder");
+
+    try (var store = TestStore.start(data, "");
+        var s3 = store.client()) {
+      assertThat(s3.listBuckets().buckets()).hasSize(1);
+    }
+    try (var store = TestStore.start(folder.resolve("new"), disks.toString());
+        var s3 = store.client()) {
+      assertThat(s3.listBuckets().buckets()).isEmpty();
+    }
+  }
+}

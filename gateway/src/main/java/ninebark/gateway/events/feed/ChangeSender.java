@@ -1,0 +1,152 @@
+package ninebark.gateway.events.feed;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.Index;
+
+/**
+ * Sends the changes that {@link ChangeFeeds} finds to the consumers of one kind: each at least
+ * once, and those of one key in their order. A consumer that fails delays only itself.
+ *
+ * <p>Threads: one for each bucket and consumer with new changes.
+ */
+public final class ChangeSender implements AutoCloseable {
+  private final Consumers consumers;
+  private final Index index;
+  private final InstantSource clock;
+  private final DeliveryCounters counters;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Map<Recipient, Delivery> deliveries = new ConcurrentHashMap<>();
+  private final Slots slots = new Slots();
+  private volatile long waiting;
+
+  /** Written before the first changes are sent. */
+  private BooleanSupplier isBackgroundLeader = () -> false;
+
+  /**
+   * A consumer that does not accept the changes of a bucket.
+   *
+   * @param since time of the oldest change that it has not accepted
+   */
+  public record Failure(String bucket, String consumer, Instant since, String reason) {}
+
+  /**
+   * @param work the kind of work, which metrics and the log name: {@code notifications}
+   */
+  public ChangeSender(
+      String work, Consumers consumers, Index index, InstantSource clock, MeterRegistry meters) {
+    this.consumers = consumers;
+    this.index = index;
+    this.clock = clock;
+    counters = DeliveryCounters.register(work, meters);
+    var name = "ninebark." + work;
+    Gauge.builder(name + ".waiting", this, sender -> sender.waiting)
+        .description("Changes that the slowest receiver of each bucket does not have")
+        .register(meters);
+    Gauge.builder(name + ".delay.seconds", this, ChangeSender::delaySeconds)
+        .description("Age of the oldest change that a receiver does not have")
+        .register(meters);
+  }
+
+  void setLeader(BooleanSupplier leads) {
+    isBackgroundLeader = leads;
+  }
+
+  void countFailure() {
+    counters.failures().increment();
+  }
+
+  private double delaySeconds() {
+    var now = clock.instant();
+    return deliveries.values().stream()
+        .flatMap(delivery -> delivery.oldest().stream())
+        .mapToDouble(since -> Math.max(0, Duration.between(since, now).toMillis()) / 1000.0)
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the consumers that fail, if this process sends the changes. */
+  public List<Failure> failures() {
+    return deliveries.entrySet().stream()
+        .flatMap(
+            entry ->
+                entry.getValue().failure().stream()
+                    .map(
+                        reason ->
+                            new Failure(
+                                entry.getKey().bucket(),
+                                entry.getKey().name(),
+                                entry.getValue().oldest().orElseGet(clock::instant),
+                                reason)))
+        .sorted(Comparator.comparing(Failure::since))
+        .toList();
+  }
+
+  /** Forgets what it knows of the consumers, because another process sends the changes. */
+  void pause() {
+    waiting = 0;
+    deliveries.values().removeIf(delivery -> !delivery.isRunning());
+  }
+
+  /** Starts to send the changes that consumers have not received. */
+  void send(List<ChangeFeed> feeds) {
+    long behind = 0;
+    var late = new LinkedHashMap<Recipient, List<ChangeFeed>>();
+    for (var feed : feeds) {
+      long slowest = feed.last();
+      for (var position : feed.positions().entrySet()) {
+        if (position.getValue() < feed.last() && consumers.include(position.getKey())) {
+          slowest = Math.min(slowest, position.getValue());
+          var recipient =
+              new Recipient(feed.bucket().id(), feed.bucket().name().value(), position.getKey());
+          late.computeIfAbsent(recipient, _ -> new ArrayList<>()).add(feed);
+        }
+      }
+      behind += feed.last() - slowest;
+    }
+    waiting = behind;
+    deliveries.forEach(
+        (recipient, delivery) -> {
+          if (!late.containsKey(recipient)) {
+            // It has everything, or is no longer a consumer.
+            delivery.setFeeds(List.of());
+          }
+        });
+    late.forEach(this::start);
+    deliveries
+        .entrySet()
+        .removeIf(entry -> !entry.getValue().isRunning() && !late.containsKey(entry.getKey()));
+  }
+
+  /** Starts to send the changes of a bucket to a consumer, unless that is running already. */
+  private void start(Recipient recipient, List<ChangeFeed> feeds) {
+    var delivery =
+        deliveries.computeIfAbsent(
+            recipient,
+            _ ->
+                new Delivery(
+                    recipient, consumers, index, clock, counters, slots, isBackgroundLeader));
+    delivery.setFeeds(feeds);
+    delivery.startIfDue(threads);
+  }
+
+  @Override
+  public void close() {
+    var _ = threads.shutdownNow();
+    threads.close();
+    consumers.close();
+  }
+}

@@ -1,0 +1,69 @@
+package ninebark.gateway.events.feed;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Divides the comparison of a bucket with its copy into steps. After a failure only the last step
+ * is repeated, and between steps other buckets take their turn. Threads: one at a time.
+ */
+public final class ComparisonSteps {
+  private final long stepNanos;
+  private Bookmark bookmark = Bookmark.START;
+  private long beganNanos = System.nanoTime();
+  private boolean isPaused;
+
+  /**
+   * The result of the finished steps.
+   *
+   * @param isInCopy true if all keys of the bucket are finished, and those of the copy follow
+   * @param after the last finished key; empty before the first one
+   * @param copiedCount versions that were copied
+   * @param refusedCount versions that cannot be copied
+   */
+  public record Bookmark(boolean isInCopy, String after, long copiedCount, long refusedCount) {
+    static final Bookmark START = new Bookmark(false, "", 0, 0);
+  }
+
+  /**
+   * @param stepTime after which a step begins no further key
+   */
+  public ComparisonSteps(Duration stepTime) {
+    stepNanos = stepTime.toNanos();
+  }
+
+  /** Runs the next step. Returns true if the comparison is finished. */
+  public boolean runNext(Consumer consumer, List<Consumer.Gap> gaps)
+      throws IOException, InterruptedException {
+    isPaused = false;
+    beganNanos = System.nanoTime();
+    consumer.miss(gaps);
+    return !isPaused;
+  }
+
+  /** Returns where the current step begins. */
+  public Bookmark bookmark() {
+    return bookmark;
+  }
+
+  public boolean isFirst() {
+    return bookmark.equals(Bookmark.START);
+  }
+
+  /** Returns true if the current step should end. */
+  public boolean isTimeUp() {
+    return System.nanoTime() - beganNanos >= stepNanos;
+  }
+
+  /** Ends the current step before the end of the comparison. */
+  public void pauseAt(Bookmark reached) {
+    bookmark = reached;
+    isPaused = true;
+  }
+
+  /** Lets the next step begin at the first key. */
+  void reset() {
+    bookmark = Bookmark.START;
+  }
+}

@@ -1,0 +1,93 @@
+package ninebark.gateway.remote.copy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.function.Supplier;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.client.StreamedBody;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.s3.parameter.ImportHeaders;
+
+/**
+ * Writes objects to a store: short ones with one request, long ones in parts. Threads: safe.
+ *
+ * @param mark the header that says why the copies are made; empty for stores that do not know it
+ */
+public record ObjectUpload(S3Client to, Headers mark) {
+  /** Objects up to this size are sent with one request. */
+  private static final long PART_BYTES = 64L << 20;
+
+  private static final long MAX_PARTS = 10_000;
+
+  /** Reads a range of an object. */
+  @FunctionalInterface
+  public interface Source {
+    /**
+     * Returns the body of a request.
+     *
+     * @param start first byte; a multiple of 1 MiB if the caller does not choose the size of parts
+     * @param end byte after the last one
+     */
+    BodyPublisher read(long start, long end);
+  }
+
+  /** Returns a body that is read from a stream. */
+  public static BodyPublisher stream(Supplier<InputStream> open, long bytes) {
+    return bytes == 0 ? BodyPublishers.noBody() : new StreamedBody(open, bytes);
+  }
+
+  /**
+   * Writes an object.
+   *
+   * @param attributes headers with its metadata
+   * @param identity headers that {@link ImportHeaders} describes; empty for other stores
+   */
+  public void put(String path, Headers attributes, Headers identity, long bytes, Source source)
+      throws IOException, InterruptedException {
+    if (bytes <= PART_BYTES) {
+      var _ =
+          to.send(
+              "PUT",
+              path,
+              mark.and(identity).and(attributes),
+              () -> source.read(0, bytes),
+              BodyHandlers.discarding());
+      return;
+    }
+    long blocks = Math.ceilDiv(Math.ceilDiv(bytes, MAX_PARTS), 1 << 20);
+    putParts(path, attributes, identity, bytes, Math.max(PART_BYTES, blocks * (1 << 20)), source);
+  }
+
+  /** Writes an object in parts of this size, of which the last one may be shorter. */
+  void putParts(
+      String path, Headers attributes, Headers identity, long bytes, long partBytes, Source source)
+      throws IOException, InterruptedException {
+    var headers = mark.and(identity).and(attributes);
+    var created = to.parse(path, to.send("POST", path + "?uploads=", headers, new byte[0]));
+    var upload = path + "?uploadId=" + created.required("UploadId");
+    try {
+      var parts = new PartsCopier(to, mark, upload, bytes, partBytes, source).copy();
+      var _ = to.send("POST", upload, mark.and(identity), parts);
+    } catch (S3Client.RefusedException permanent) {
+      abort(upload);
+      throw permanent;
+    } catch (IOException | InterruptedException failure) {
+      // The next upload of this version continues with the uploaded parts, if the store knows it.
+      if (!identity.has(ImportHeaders.VERSION_ID)) {
+        abort(upload);
+      }
+      throw failure;
+    }
+  }
+
+  private void abort(String upload) throws InterruptedException {
+    try {
+      var _ = to.send("DELETE", upload, mark, BodyHandlers.discarding());
+    } catch (IOException alreadyGone) {
+      // The failure that led here is reported.
+    }
+  }
+}

@@ -1,0 +1,838 @@
+package ninebark.gateway.remote.replication;
+
+import java.io.IOException;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import ninebark.gateway.client.ListedVersion;
+import ninebark.gateway.client.ParallelKeys;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ComparisonSteps;
+import ninebark.gateway.events.feed.ComparisonSteps.Bookmark;
+import ninebark.gateway.events.feed.Consumer;
+import ninebark.gateway.events.feed.RefusedException;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.document.AccessControlList;
+import ninebark.gateway.protocol.document.ObjectOwnership;
+import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
+import ninebark.gateway.protocol.document.TagSet;
+import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.remote.copy.Differences;
+import ninebark.gateway.remote.copy.SourceBucket;
+import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.remote.copy.VersionCopier;
+import ninebark.gateway.s3.backend.Limits;
+import ninebark.gateway.s3.backend.ObjectKeys;
+import ninebark.gateway.s3.parameter.ImportHeaders;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.gateway.s3.parameter.ReplicaArchive;
+import ninebark.gateway.s3.parameter.ReplicationStatus;
+import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.gateway.s3.targets.FailedCopies;
+import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.Change;
+import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Query;
+import ninebark.metadata.Query.VersionName;
+import ninebark.metadata.Requester;
+import ninebark.metadata.Retention;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.ClientId;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a bucket of another store equal to one of this store. For each change, it copies the
+ * version as it is now, so a repeated or late change does no harm. Threads: safe.
+ */
+final class BucketReplica implements Consumer {
+  private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
+
+  /** Memory for a request with several versions. */
+  private static final int ARCHIVE_KIB = 4 << 10;
+
+  private static final String STANDARD = "STANDARD";
+  private static final int BAD_REQUEST = 400;
+  private static final int FORBIDDEN = 403;
+  private static final int NOT_FOUND = 404;
+  private static final int METHOD_NOT_ALLOWED = 405;
+  private static final int PRECONDITION_FAILED = 412;
+
+  private static final Headers OVERRIDING_LOCKS =
+      ReplicaHeader.VALUE.and(
+          Headers.builder().add("x-amz-bypass-governance-retention", "true").build());
+
+  /** The other store has the version already. */
+  private static final String IS_THERE = "ConditionalRequestConflict";
+
+  /** Errors that every request gets. */
+  private static final Set<String> SIGNATURE_ERRORS =
+      Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
+
+  /**
+   * New refusals after which a step of a comparison is repeated later. So a refusal of everything
+   * that ends soon leaves at most so many versions out, with the status FAILED.
+   */
+  private static final int MAX_NEW_REFUSALS = 100;
+
+  private static final String OTHER_OBJECT =
+      "the other store has another object of this name without a version id";
+
+  private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
+
+  /** Asks for the other store's default key. */
+  private static final Headers DEFAULT_KMS_KEY = ObjectEncryption.withKmsKey(ObjectKeys.S3_ALIAS);
+
+  /** Time in which no other process takes over and copies a deletion. */
+  private static final long QUICK_NANOS = 100_000_000;
+
+  /** Two sites that repeat a change of the same version pause at random, so that one is last. */
+  private static final long MAX_CONFLICT_PAUSE_MILLIS = 500;
+
+  private final Index index;
+  private final Bucket bucket;
+  private final String arn;
+  private final ReplicationDocument rules;
+  private final Function<ObjectInfo, Headers> encryption;
+  private final S3Client own;
+  private final S3Client other;
+  private final SourceBucket source;
+  private final VersionCopier copier;
+  private final DataCipher cipher;
+  private final CopyProgress.Count count;
+  private final int parallelCount;
+  private final FairSemaphore memory;
+  private final Throttle throttle;
+  private final ComparisonSteps steps;
+  private final Refusals refusals;
+
+  /** True if the other store gets the KMS keys of this one. */
+  private final boolean getsKeys;
+
+  /**
+   * @param encryption returns the headers that give a copy the KMS key of an object
+   * @param own reads this store
+   * @param other writes to the store of the target
+   * @param cipher decrypts small objects
+   * @param parallelCount the most keys whose versions are copied at the same time
+   * @param memory of all copies to the place of the target, in KiB
+   */
+  BucketReplica(
+      Index index,
+      Bucket bucket,
+      ReplicationTarget target,
+      ReplicationDocument rules,
+      Function<ObjectInfo, Headers> encryption,
+      S3Client own,
+      S3Client other,
+      DataCipher cipher,
+      CopyProgress.Count count,
+      int parallelCount,
+      FairSemaphore memory,
+      Throttle throttle,
+      ComparisonSteps steps) {
+    this.index = index;
+    this.bucket = bucket;
+    this.arn = target.arn();
+    this.refusals =
+        new Refusals(
+            bucket.name(), new FailedCopies(index, bucket.id(), arn, rules, count.refused()));
+    this.getsKeys = target.takesAll();
+    this.rules = rules;
+    this.encryption = encryption;
+    this.own = own;
+    this.other = other;
+    this.count = count;
+    this.parallelCount = parallelCount;
+    this.memory = memory;
+    this.cipher = cipher;
+    this.throttle = throttle;
+    this.steps = steps;
+    this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
+    this.copier = new VersionCopier(own, other, ReplicaHeader.VALUE, throttle);
+  }
+
+  @Override
+  public int batchCount(Change change) {
+    if (change.version().equals(VersionId.NULL)) {
+      return 1;
+    }
+    return switch (change.kind()) {
+      case PUT, POST, COPY, ADD_DELETE_MARKER ->
+          change.length() <= Limits.INLINE_BYTES ? ReplicaArchive.MAX_VERSIONS : 1;
+      default -> 1;
+    };
+  }
+
+  @Override
+  public int parallelCount() {
+    return parallelCount;
+  }
+
+  /** A near store is busy with two groups, and more would take time from its clients. */
+  @Override
+  public int groupCount() {
+    return Math.clamp(Math.ceilDiv(parallelCount, 4), 1, 8);
+  }
+
+  @Override
+  public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
+    try {
+      return copyChanges(changes);
+    } catch (S3Client.RefusedException refused) {
+      if (!concernsObject(refused)) {
+        throw refused;
+      }
+      var first = changes.getFirst();
+      // Removals have no status, so each attempt would count them again.
+      if (changes.size() == 1 && first.etag().isPresent()) {
+        refusals.add(new VersionName(first.key(), first.version()), refused.reason());
+        if (refused.isImpossibleObject()) {
+          return 0;
+        }
+      }
+      // It is sent again, but other keys do not wait for it.
+      throw new RefusedException(refused.getMessage());
+    }
+  }
+
+  /** Returns true if the other store works and knows the access key, but refuses one request. */
+  private boolean concernsObject(S3Client.RefusedException refused) {
+    return refused.isOf(other)
+        && (refused.status() == BAD_REQUEST || refused.status() == FORBIDDEN)
+        && !SIGNATURE_ERRORS.contains(refused.code());
+  }
+
+  private int copyChanges(List<Change> changes) throws IOException, InterruptedException {
+    if (changes.size() == 1 && batchCount(changes.getFirst()) == 1) {
+      return receive(changes.getFirst()) ? 1 : 0;
+    }
+    return copyTogether(
+        changes.stream()
+            .filter(change -> !isReplicated(change))
+            .map(change -> new VersionName(change.key(), change.version()))
+            .toList());
+  }
+
+  /**
+   * Copies versions. Small ones share one request, because requests take more time than bytes.
+   *
+   * @return the number of versions that the other store has now
+   */
+  private int copyTogether(List<VersionName> versions) throws IOException, InterruptedException {
+    if (versions.isEmpty()) {
+      return 0;
+    }
+    long began = System.nanoTime();
+    int copied = copyAll(versions);
+    deleteLate(versions, began);
+    return copied;
+  }
+
+  /**
+   * Deletes copies that arrived late, and whose versions no longer exist. If this process stood
+   * still or was cut off, another one has taken over, and has copied the deletion already.
+   */
+  private void deleteLate(List<VersionName> versions, long beganNanos)
+      throws IOException, InterruptedException {
+    if (System.nanoTime() - beganNanos < QUICK_NANOS) {
+      return;
+    }
+    for (var version : versions) {
+      var found = find(version);
+      if (found instanceof Query.Lookup.NoSuchKey<ObjectInfo>
+          || found instanceof Query.Lookup.NoSuchVersion<ObjectInfo>) {
+        var _ = delete(version.key(), version.id());
+      }
+    }
+  }
+
+  private int copyAll(List<VersionName> versions) throws IOException, InterruptedException {
+    var archive = new ReplicaArchive();
+    var archived = new ArrayList<VersionName>();
+    var others = new ArrayList<VersionName>();
+    int copied = 0;
+    memory.acquire(new ClientId(bucket.owner().value(), ""), ARCHIVE_KIB);
+    try {
+      var found = index.query(new Query.ReadVersions(bucket.id(), versions));
+      for (int i = 0; i < versions.size(); i++) {
+        (add(archive, versions.get(i), found.get(i)) ? archived : others).add(versions.get(i));
+      }
+      if (!archived.isEmpty()) {
+        if (send(archived.getFirst().key(), archive.finish())) {
+          copied = archived.size();
+          archive.lengths().forEach(count::add);
+        } else {
+          others.addAll(archived);
+        }
+      }
+    } finally {
+      memory.release(ARCHIVE_KIB);
+    }
+    for (var version : others) {
+      copied += copyOne(version) ? 1 : 0;
+    }
+    return copied;
+  }
+
+  /** Adds a version to an archive, if a rule selects it and its bytes are in the index. */
+  private boolean add(
+      ReplicaArchive archive, VersionName version, Query.Lookup<Query.StoredObject> found)
+      throws IOException {
+    return switch (found) {
+      case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
+        var info = object.info();
+        var rule = rules.ruleFor(arn, info.key().value(), info.tags());
+        // A version of another class may be archived: it must be restored before it can be copied.
+        boolean canAdd =
+            rule.isPresent()
+                && !refusals.contains(info)
+                && info.storageClass().equals(STANDARD)
+                && object.content() instanceof Content.Inline
+                && ObjectEncryption.attributes(info.headers()).isEmpty();
+        if (canAdd && object.content() instanceof Content.Inline(var encrypted)) {
+          var headers = storageClass(info, rule).and(ImportHeaders.access(bucket, info));
+          archive.add(info, headers, cipher.decrypt(encrypted), Instant.now());
+        }
+        yield canAdd;
+      }
+      case Query.Lookup.DeleteMarker<Query.StoredObject>(var id, var lastModified) -> {
+        boolean isCopied = copiesMarker(version.key());
+        if (isCopied) {
+          archive.addMarker(version.key(), id, lastModified);
+        }
+        yield isCopied;
+      }
+      case Query.Lookup.NoSuchKey<Query.StoredObject> _,
+          Query.Lookup.NoSuchVersion<Query.StoredObject> _ ->
+          false;
+    };
+  }
+
+  private boolean copiesMarker(ObjectKey key) {
+    return rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesMarkers).isPresent();
+  }
+
+  /**
+   * Sends an archive.
+   *
+   * @param first one of its keys
+   * @return false if the other store has refused a version: it may have it already
+   */
+  private boolean send(ObjectKey first, byte[] archive) throws IOException, InterruptedException {
+    throttle.await(archive.length);
+    try {
+      var target = S3Client.path(source.copy(), first.value());
+      var _ = other.send("PUT", target, ReplicaArchive.HEADERS, archive);
+      return true;
+    } catch (S3Client.RefusedException refused) {
+      LOG.debug("{} versions are copied one by one: {}", bucket.name(), refused.getMessage());
+      return false;
+    }
+  }
+
+  private static boolean isReplicated(Change change) {
+    return change.requester().filter(Requester::isReplication).isPresent();
+  }
+
+  @Override
+  public boolean receive(Change change) throws IOException, InterruptedException {
+    if (isReplicated(change)) {
+      return false;
+    }
+    return switch (change.kind()) {
+      case PUT, POST, COPY, COMPLETE_UPLOAD, ADD_DELETE_MARKER ->
+          !concernsOtherObject(change) && copy(new VersionName(change.key(), change.version()));
+      case DELETE -> !concernsOtherObject(change) && delete(change.key(), change.version());
+      case PUT_TAGS, DELETE_TAGS, PUT_ACL, PUT_RETENTION, PUT_LEGAL_HOLD ->
+          !concernsOtherObject(change) && update(change);
+      // The other bucket has lifecycle rules and archives of its own.
+      case EXPIRE,
+          EXPIRE_BY_DELETE_MARKER,
+          PUT_ANNOTATION,
+          DELETE_ANNOTATION,
+          RESTORE,
+          FINISH_RESTORE,
+          END_RESTORE,
+          TRANSITION,
+          ARCHIVE,
+          FAIL_REPLICATION ->
+          false;
+    };
+  }
+
+  /** Copies all versions that the other bucket lacks, and the tags, ACLs and locks that differ. */
+  @Override
+  public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+    if (steps.isFirst()) {
+      LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
+    }
+    var from = steps.bookmark();
+    boolean hasAcls = hasAcls();
+    var copied = new AtomicLong(from.copiedCount());
+    var newRefusals = new AtomicInteger();
+    Optional<String> pausedAfter = Optional.empty();
+    refusals.beginRecount(from.refusedCount());
+    try (var keys = new ParallelKeys(parallelCount)) {
+      var differences = new Differences(own, other, source, from.after());
+      var together = new ArrayList<VersionName>();
+      for (var key = differences.next(); key.isPresent(); key = differences.next()) {
+        var result = key.get().result();
+        // In a migration, some are refused. Replicas take their place among newer versions.
+        var missing = new LinkedHashSet<>(result.refused());
+        missing.addAll(result.missing());
+        for (var version : missing) {
+          if (result.replacing().contains(version) && !mayReplace(version)) {
+            refusals.recount(List.of(version.name()));
+            continue;
+          }
+          if (version.bytes() > Limits.INLINE_BYTES) {
+            keys.start(
+                () -> copied.addAndGet(copyAndRecount(List.of(version.name()), newRefusals)));
+          } else {
+            together.add(version.name());
+          }
+          if (together.size() == ReplicaArchive.MAX_VERSIONS) {
+            var full = List.copyOf(together);
+            keys.start(() -> copied.addAndGet(copyAndRecount(full, newRefusals)));
+            together.clear();
+          }
+        }
+        var known = key.get().versions().stream().filter(each -> !missing.contains(each)).toList();
+        if (!known.isEmpty()) {
+          keys.start(() -> updateAll(known, hasAcls));
+        }
+        if (steps.isTimeUp()) {
+          pausedAfter = Optional.of(key.get().name());
+          break;
+        }
+      }
+      keys.start(() -> copied.addAndGet(copyAndRecount(together, newRefusals)));
+      keys.finish();
+    }
+    if (pausedAfter.isPresent()) {
+      steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refusals.recounted()));
+      return;
+    }
+    refusals.finishRecount();
+    LOG.info(
+        "replication of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
+  }
+
+  private boolean hasAcls() throws IOException {
+    return index
+        .query(new Query.ReadDocument(bucket.id(), ObjectOwnership.KIND.name()))
+        .map(ObjectOwnership.KIND.parser())
+        .orElse(ObjectOwnership.OBJECT_WRITER)
+        .allowsAcls();
+  }
+
+  /** Returns true if a change would reach another object, because neither has a version id. */
+  private boolean concernsOtherObject(Change change) throws IOException, InterruptedException {
+    if (!change.version().equals(VersionId.NULL)) {
+      return false;
+    }
+    var version = new VersionName(change.key(), change.version());
+    var here = find(version).hit().map(ListedVersion::of);
+    boolean isOther =
+        isOtherObject(here.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
+    if (isOther && here.isPresent()) {
+      refusals.add(version, OTHER_OBJECT);
+    }
+    return isOther;
+  }
+
+  /** Returns false if a comparison must leave a version without an id out, and marks it then. */
+  private boolean mayReplace(ListedVersion version) throws IOException, InterruptedException {
+    try {
+      if (!isOtherObject(version)) {
+        return true;
+      }
+      refusals.add(version.name(), OTHER_OBJECT);
+    } catch (S3Client.RefusedException refused) {
+      if (!concernsObject(refused)) {
+        throw refused;
+      }
+      refusals.add(version.name(), refused.reason());
+    }
+    return false;
+  }
+
+  /** Returns true if a version would replace an object that was written at the other site. */
+  private boolean isOtherObject(ListedVersion version) throws IOException, InterruptedException {
+    try {
+      var there = head(version);
+      return there
+              .header(ReplicationStatus.HEADER)
+              .filter(ReplicationStatus.REPLICA::equals)
+              .isEmpty()
+          && !there.header("etag").equals(Optional.of("\"" + version.etag() + "\""));
+    } catch (S3Client.RefusedException refused) {
+      return switch (refused.status()) {
+        // A delete marker is nothing to lose.
+        case NOT_FOUND, METHOD_NOT_ALLOWED -> false;
+        // It needs the key of a client, so it is no copy.
+        case BAD_REQUEST -> true;
+        default -> throw refused;
+      };
+    }
+  }
+
+  private S3Client.Response<?> head(ListedVersion version)
+      throws IOException, InterruptedException {
+    return other.send(
+        "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
+  }
+
+  private int copyAndRecount(List<VersionName> versions, AtomicInteger newRefusals)
+      throws IOException, InterruptedException {
+    int copied = copyMissing(versions, newRefusals);
+    if (copied < versions.size()) {
+      refusals.recount(versions);
+    }
+    return copied;
+  }
+
+  /**
+   * Copies versions that a comparison has found. A few that are refused must not end it.
+   *
+   * @param newRefusals counts the versions that are refused for the first time
+   */
+  private int copyMissing(List<VersionName> versions, AtomicInteger newRefusals)
+      throws IOException, InterruptedException {
+    try {
+      return copyTogether(versions);
+    } catch (S3Client.RefusedException refused) {
+      // A missing key is about to arrive.
+      if (!concernsObject(refused) || refused.code().equals(KMS_KEY_MISSING)) {
+        throw refused;
+      }
+      if (versions.size() == 1) {
+        if (refusals.add(versions.getFirst(), refused.reason())
+            && newRefusals.incrementAndGet() > MAX_NEW_REFUSALS) {
+          throw refused;
+        }
+        return 0;
+      }
+      int copied = 0;
+      for (var version : versions) {
+        copied += copyMissing(List.of(version), newRefusals);
+      }
+      return copied;
+    }
+  }
+
+  /**
+   * Copies the tags, ACLs and locks of versions that the other bucket has, if they differ.
+   *
+   * @param hasAcls true if the bucket has ACLs enabled
+   */
+  private void updateAll(List<ListedVersion> versions, boolean hasAcls)
+      throws IOException, InterruptedException {
+    for (var version : versions) {
+      var found = find(version.name()).hit();
+      if (found.isPresent() && rules.ruleFor(arn, version.key(), found.get().tags()).isPresent()) {
+        try {
+          updateAll(found.get(), hasAcls);
+        } catch (S3Client.RefusedException refused) {
+          if (!concernsObject(refused)) {
+            throw refused;
+          }
+          refusals.add(version.name(), refused.reason());
+        }
+      }
+    }
+    refusals.recount(versions.stream().map(ListedVersion::name).toList());
+  }
+
+  /** It is not known which site has the newer lock, so none is weakened. */
+  private void updateAll(ObjectInfo info, boolean hasAcls)
+      throws IOException, InterruptedException {
+    var version = ListedVersion.of(info);
+    var there = head(version);
+    if (!info.tags().isEmpty() || there.header("x-amz-tagging-count").isPresent()) {
+      put(info, "tagging=", TagSet.document(info.tags()));
+    }
+    if (hasAcls && !acl(info).equals(aclThere(version))) {
+      setAcl(info);
+    }
+    if (info.lock().legalHold()
+        && there.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isEmpty()) {
+      setLegalHold(info);
+    }
+    if (isStronger(info, there)) {
+      setRetention(info, false);
+    }
+    var _ = succeed(info);
+  }
+
+  private Query.Lookup<ObjectInfo> find(VersionName version) throws IOException {
+    return index.query(
+        new Query.HeadObject(
+            bucket.id(), version.key(), new VersionSelector.Exactly(version.id())));
+  }
+
+  private boolean copy(VersionName version) throws IOException, InterruptedException {
+    long began = System.nanoTime();
+    boolean isCopied = copyOne(version);
+    deleteLate(List.of(version), began);
+    return isCopied;
+  }
+
+  /** Copies a version if a rule selects it and it still exists. */
+  private boolean copyOne(VersionName copied) throws IOException, InterruptedException {
+    var key = copied.key();
+    return switch (find(copied)) {
+      case Query.Lookup.Hit<ObjectInfo>(var info) ->
+          rules.ruleFor(arn, key.value(), info.tags()).isPresent() && send(info) && succeed(info);
+      case Query.Lookup.DeleteMarker<ObjectInfo>(var version, var lastModified) ->
+          copiesMarker(key)
+              && send(listed(key, version, lastModified), Headers.EMPTY, Headers.EMPTY);
+      case Query.Lookup.NoSuchKey<ObjectInfo> _, Query.Lookup.NoSuchVersion<ObjectInfo> _ -> false;
+    };
+  }
+
+  /** Removes the mark of a version that could not be copied before. */
+  private boolean succeed(ObjectInfo info) throws IOException {
+    refusals.remove(info);
+    return true;
+  }
+
+  private static ListedVersion listed(ObjectKey key, VersionId marker, Instant lastModified) {
+    return new ListedVersion(key.value(), marker.text(), true, "", 0, lastModified, "");
+  }
+
+  private boolean send(ObjectInfo info) throws IOException, InterruptedException {
+    var version = ListedVersion.of(info);
+    var access = ImportHeaders.access(bucket, info);
+    var storageClass = storageClass(info, rules.ruleFor(arn, info.key().value(), info.tags()));
+    try {
+      return send(version, access.and(encryption.apply(info)), storageClass);
+    } catch (S3Client.RefusedException refused) {
+      // If keys are copied, this one will arrive.
+      if (getsKeys || !refused.code().equals(KMS_KEY_MISSING)) {
+        throw refused;
+      }
+      return send(version, access.and(DEFAULT_KMS_KEY), storageClass);
+    }
+  }
+
+  /** Returns the header with the storage class of a copy; none for the default class. */
+  private static Headers storageClass(ObjectInfo info, Optional<Rule> rule) {
+    var storageClass = rule.flatMap(Rule::storageClass).orElse(info.storageClass());
+    return storageClass.equals(STANDARD)
+        ? Headers.EMPTY
+        : Headers.builder().add("x-amz-storage-class", storageClass).build();
+  }
+
+  private boolean send(ListedVersion version, Headers access, Headers storageClass)
+      throws IOException, InterruptedException {
+    try {
+      copyWithin(version, access.and(storageClass));
+      count.add(version.bytes());
+      return true;
+    } catch (S3Client.RefusedException refused) {
+      if (refused.code().equals("InvalidStorageClass") && storageClass.count() > 0) {
+        // The other store has no such class.
+        return send(version, access, Headers.EMPTY);
+      }
+      if (refused.isOf(other)) {
+        if (refused.code().equals(IS_THERE)) {
+          return true;
+        }
+        throw refused;
+      }
+      boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
+      if (!isReplaced) {
+        // Archived, or encrypted with a key that only the client has. It must not stop the others.
+        refusals.add(version.name(), refused.reason());
+      }
+      return false;
+    }
+  }
+
+  /** Copies a version as soon as there is memory for it. */
+  private void copyWithin(ListedVersion version, Headers more)
+      throws IOException, InterruptedException {
+    memory.acquire(new ClientId(bucket.owner().value(), ""), VersionCopier.COPY_KIB);
+    try {
+      copier.copy(source, version, more);
+    } finally {
+      memory.release(VersionCopier.COPY_KIB);
+    }
+  }
+
+  private boolean delete(ObjectKey key, VersionId id) throws IOException, InterruptedException {
+    if (rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesDeletions).isEmpty()) {
+      return false;
+    }
+    var target = source.copyTarget(listed(key, id, Instant.EPOCH), "");
+    try {
+      var _ = other.send("DELETE", target, ReplicaHeader.VALUE, BodyHandlers.discarding());
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() != FORBIDDEN) {
+        throw refused;
+      }
+      if (bucket.documents().contains(DocumentName.MFA_DELETE)) {
+        // The other bucket has that setting too, and no store has a code.
+        refusals.addDeletion(
+            new VersionName(key, id), "its deletion needs a code of an MFA device");
+        return false;
+      }
+      // It was locked, which a user with the right to do so has overridden here.
+      var _ = other.send("DELETE", target, OVERRIDING_LOCKS, BodyHandlers.discarding());
+    }
+    return true;
+  }
+
+  /** Copies the tags, the ACL, the retention or the legal hold of a version. */
+  private boolean update(Change change) throws IOException, InterruptedException {
+    var version = new VersionName(change.key(), change.version());
+    var found = find(version).hit();
+    var rule = found.flatMap(info -> rules.ruleFor(arn, change.key().value(), info.tags()));
+    if (rule.isEmpty()
+        || (ReplicationStatus.isReplica(found.get()) && !rule.get().copiesChangesOfReplicas())) {
+      return false;
+    }
+    var info = found.get();
+    try {
+      update(change, info);
+      // If both sites have sent a change at the same time, each has that of the other one now.
+      for (var now = find(version).hit();
+          now.isPresent() && !now.get().equals(info);
+          now = find(version).hit()) {
+        Thread.sleep(ThreadLocalRandom.current().nextLong(MAX_CONFLICT_PAUSE_MILLIS));
+        info = find(version).hit().orElse(now.get());
+        update(change, info);
+      }
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() != NOT_FOUND) {
+        throw refused;
+      }
+      return send(info) && succeed(info);
+    }
+    if (refusals.contains(info)) {
+      // Another change of it may have been refused.
+      updateAll(info, hasAcls());
+    }
+    return true;
+  }
+
+  private void update(Change change, ObjectInfo info) throws IOException, InterruptedException {
+    switch (change.kind()) {
+      case PUT_TAGS, DELETE_TAGS -> put(info, "tagging=", TagSet.document(info.tags()));
+      case PUT_ACL -> setAcl(info);
+      case PUT_RETENTION ->
+          setRetention(
+              info,
+              change.detail().orElseThrow() instanceof Change.Detail.Retained(_, var may) && may);
+      default -> setLegalHold(info);
+    }
+  }
+
+  private static AccessControlList acl(ObjectInfo info) {
+    return new AccessControlList(info.owner(), info.grants());
+  }
+
+  private AccessControlList aclThere(ListedVersion version)
+      throws IOException, InterruptedException {
+    return AccessControlList.parse(other.document(source.copyTarget(version, "acl=")));
+  }
+
+  private void setAcl(ObjectInfo info) throws IOException, InterruptedException {
+    put(info, "acl=", acl(info).document(AccountId::value));
+  }
+
+  /** Returns the retention of a version. One that has ended has no effect, and is refused. */
+  private static Optional<Retention> activeRetention(ObjectInfo info) {
+    return info.lock().retention().filter(each -> each.until().isAfter(Instant.now()));
+  }
+
+  private static Instant retainedUntil(S3Client.Response<?> copy) {
+    return copy.header("x-amz-object-lock-retain-until-date")
+        .map(Instant::parse)
+        .orElse(Instant.MIN);
+  }
+
+  private static boolean isCompliance(S3Client.Response<?> copy) {
+    return copy.header("x-amz-object-lock-mode").filter("COMPLIANCE"::equals).isPresent();
+  }
+
+  /**
+   * Returns true if a version is retained for longer than its copy, or as long and more strictly.
+   */
+  private static boolean isStronger(ObjectInfo info, S3Client.Response<?> copy) {
+    var until = retainedUntil(copy);
+    return activeRetention(info)
+        .filter(
+            each ->
+                each.until().isAfter(until)
+                    || (each.until().equals(until)
+                        && each.mode() == Retention.Mode.COMPLIANCE
+                        && !isCompliance(copy)))
+        .isPresent();
+  }
+
+  /**
+   * @param mayShorten true if a user with the right to do so has changed it
+   */
+  private void setRetention(ObjectInfo info, boolean mayShorten)
+      throws IOException, InterruptedException {
+    var xml = XmlWriter.document("Retention", 256);
+    activeRetention(info)
+        .ifPresent(
+            each ->
+                xml.text("Mode", each.mode().name())
+                    .text("RetainUntilDate", each.until().toString()));
+    var document = xml.close("Retention").bytes();
+    var version = ListedVersion.of(info);
+    var target = source.copyTarget(version, "retention=");
+    try {
+      var _ = other.send("PUT", target, ReplicaHeader.VALUE, document);
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() != FORBIDDEN) {
+        throw refused;
+      }
+      var there = head(version);
+      if (!isCompliance(there) && (mayShorten || isStronger(info, there))) {
+        var _ = other.send("PUT", target, OVERRIDING_LOCKS, document);
+      } else if (isStronger(info, there)) {
+        throw refused;
+      }
+    }
+  }
+
+  private void setLegalHold(ObjectInfo info) throws IOException, InterruptedException {
+    put(
+        info,
+        "legal-hold=",
+        XmlWriter.document("LegalHold", 256)
+            .text("Status", info.lock().legalHold() ? "ON" : "OFF")
+            .close("LegalHold"));
+  }
+
+  private void put(ObjectInfo info, String setting, XmlWriter document)
+      throws IOException, InterruptedException {
+    var target = source.copyTarget(ListedVersion.of(info), setting);
+    var _ = other.send("PUT", target, ReplicaHeader.VALUE, document.bytes());
+  }
+}

@@ -1,0 +1,526 @@
+package ninebark.gateway.remote.replication;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ComparisonSteps;
+import ninebark.gateway.events.feed.Consumer;
+import ninebark.gateway.events.feed.ConsumerState;
+import ninebark.gateway.events.feed.Consumers;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.remote.backup.BackupFolder;
+import ninebark.gateway.remote.backup.BucketBackup;
+import ninebark.gateway.remote.backup.SettingsBackup;
+import ninebark.gateway.remote.copy.BucketCopier;
+import ninebark.gateway.remote.copy.BucketSetting;
+import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.gateway.s3.targets.ReplicationTarget.Form;
+import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.gateway.services.minio.MinioApi;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.Change;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.Query;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.background.ClientTraffic;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The consumers that copy the changes of buckets to other stores. Threads: safe. */
+public final class Replication implements Consumers {
+  private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
+  private static final int NOT_FOUND = 404;
+  private static final String HEALTH = "/minio/health/live";
+  private static final int MEASUREMENTS = 3;
+
+  /** Keys whose versions are copied to a near store at the same time; more would slow clients. */
+  private static final int MIN_PARALLEL = 8;
+
+  /** The same for a distant store, where each copy mostly waits. */
+  private static final int MAX_PARALLEL = 64;
+
+  /** Memory for versions that are being sent to one place. The smallest heap has 128 MiB. */
+  private static final int MEMORY_KIB = 24 << 10;
+
+  /** Few, because changes that were not copied are sent again anyway, and the status says so. */
+  private static final int ATTEMPTS = 2;
+
+  /** Time until a response begins, which includes the transfer of a large object. */
+  private static final Duration TIMEOUT = Duration.ofHours(1);
+
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
+
+  /** The consumer of a bucket that was deleted or has no rules any more. */
+  private static final Consumer NONE =
+      new Consumer() {
+        @Override
+        public boolean receive(Change change) {
+          return false;
+        }
+
+        @Override
+        public void miss(List<Gap> gaps) {}
+      };
+
+  private final Index index;
+  private final ReplicationTargets targets;
+  private final S3Client own;
+
+  /** By place and access key, because each has a thread and sockets. */
+  private final Map<List<String>, Connection> connections = new ConcurrentHashMap<>();
+
+  /** By place and bandwidth, because all buckets share one. */
+  private final Map<String, Throttle> throttles = new ConcurrentHashMap<>();
+
+  /** By place, so that one that does not respond delays no other. */
+  private final Map<String, FairSemaphore> memory = new ConcurrentHashMap<>();
+
+  private final SettingsBackup settings;
+  private final CopiedSettings copiedSettings;
+  private final DataCipher cipher;
+  private final CatchUp catchUp;
+
+  /** A client of a second site, or of the bucket with a backup. */
+  private static final class Connection implements AutoCloseable {
+    final S3Client client;
+
+    /** True if the bucket of a backup has versioning, which may change. */
+    volatile boolean hasVersions;
+
+    /** One for each millisecond of distance, which allows a thousand copies a second. */
+    volatile int parallelCount = MIN_PARALLEL;
+
+    Connection(ReplicationTarget target) throws IOException {
+      client = client(target);
+    }
+
+    /** Measures the distance by the fastest of some small requests. */
+    void measure() throws IOException, InterruptedException {
+      long fastest = Long.MAX_VALUE;
+      for (int i = 0; i < MEASUREMENTS; i++) {
+        long began = System.nanoTime();
+        var _ = client.send("GET", HEALTH, Headers.EMPTY, BodyHandlers.discarding());
+        fastest = Math.min(fastest, System.nanoTime() - began);
+      }
+      parallelCount = Math.clamp(Duration.ofNanos(fastest).toMillis(), MIN_PARALLEL, MAX_PARALLEL);
+    }
+
+    @Override
+    public void close() {
+      client.close();
+    }
+  }
+
+  /**
+   * @param own reads the objects of this store
+   * @param settings writes users and settings to backups
+   * @param cipher decrypts small objects, and encrypts backups
+   * @param traffic counts all requests to this process
+   */
+  public Replication(
+      Index index,
+      ReplicationTargets targets,
+      S3Client own,
+      SettingsBackup settings,
+      DataCipher cipher,
+      ClientTraffic traffic) {
+    this.catchUp =
+        new CatchUp(
+            () -> traffic.requestCount() - own.responseCount(),
+            InstantSource.system(),
+            System::nanoTime,
+            Runtime.getRuntime().availableProcessors());
+    this.index = index;
+    this.targets = targets;
+    this.own = own;
+    this.settings = settings;
+    this.copiedSettings = new CopiedSettings(index);
+    this.cipher = cipher;
+  }
+
+  /**
+   * Copies changed settings of a bucket, to a backup also changed users.
+   *
+   * @return false if the next time should not follow soon: the other store does not respond, or
+   *     costs money for each request
+   */
+  boolean copySettings(Bucket bucket, ReplicationTarget target) throws InterruptedException {
+    try {
+      switch (target.form()) {
+        case Form.Replica() -> {
+          copiedSettings.copy(bucket, target, connect(target).client.actingFor(bucket.owner()));
+          return true;
+        }
+        case Form.Backup form -> {
+          var connection = connect(target);
+          connection.hasVersions = hasVersions(connection.client, target.bucket());
+          settings.update(folder(connection, target, form), bucket, form);
+          return false;
+        }
+      }
+    } catch (IOException unreachable) {
+      LOG.warn(
+          "copies of bucket {} to {}: its settings could not be copied, and will be: {}",
+          bucket.name(),
+          target.arn(),
+          unreachable.toString());
+      return false;
+    }
+  }
+
+  /**
+   * Returns the time until which a target has all changes of a bucket; empty while it gets what
+   * existed before.
+   *
+   * @param now the time before this call, so that no later change is overlooked
+   */
+  Optional<Instant> completeUntil(Bucket bucket, ReplicationTarget target, Instant now)
+      throws IOException {
+    var copies = ConsumerState.of(bucket, target.arn()::equals, List.of(), index, now);
+    long settings = CopiedSettings.missing(index, bucket, target.arn()).waiting();
+    return copies.stream().allMatch(copy -> copy.waiting().isPresent())
+        ? Optional.of(
+            copies.stream().allMatch(copy -> copy.waiting().get() == 0) && settings == 0
+                ? now
+                : now.minusSeconds(
+                    1 + copies.stream().mapToLong(ConsumerState::delaySeconds).max().orElse(0)))
+        : Optional.empty();
+  }
+
+  /** Reports to another site how far the changes from here have arrived there. */
+  void reportArrival(ReplicationTarget target, Optional<Instant> complete)
+      throws InterruptedException {
+    var report =
+        MinioApi.ARRIVAL + settings.store() + complete.map(time -> "&complete=" + time).orElse("");
+    // A site that does not respond must not delay what follows.
+    try (var client = client(target, 1, REPORT_TIMEOUT)) {
+      var _ = client.send("PUT", report, Headers.EMPTY, new byte[0]);
+    } catch (IOException unreachable) {
+      // The status shows that copies fail. Without the right to report, the others still work.
+      LOG.debug("{}: got no report", target.endpoint(), unreachable);
+    }
+  }
+
+  private BackupFolder folder(Connection connection, ReplicationTarget target, Form.Backup form) {
+    return new BackupFolder(connection.client, target.bucket(), form.folder(), Optional.of(cipher));
+  }
+
+  private static boolean hasVersions(S3Client store, String bucket)
+      throws IOException, InterruptedException {
+    return BucketSetting.VERSIONING
+        .meaning(BucketCopier.read(store, bucket, BucketSetting.VERSIONING))
+        .equals("Enabled");
+  }
+
+  private Connection connect(ReplicationTarget target) throws IOException, InterruptedException {
+    var key = List.of(target.place(), target.accessKeyId(), target.secret());
+    var connection = connections.get(key);
+    if (connection == null) {
+      connection = new Connection(target);
+      try {
+        if (target.form() instanceof Form.Backup) {
+          connection.hasVersions = hasVersions(connection.client, target.bucket());
+        } else {
+          connection.measure();
+        }
+      } catch (IOException | InterruptedException failed) {
+        connection.close();
+        throw failed;
+      }
+      var earlier = connections.putIfAbsent(key, connection);
+      if (earlier != null) {
+        connection.close();
+        return earlier;
+      }
+    }
+    return connection;
+  }
+
+  private Throttle throttle(ReplicationTarget target) {
+    return throttles.computeIfAbsent(
+        target.place() + " " + target.bandwidth(),
+        _ -> new Throttle(() -> target.bandwidth().at(LocalTime.now(ZoneId.systemDefault()))));
+  }
+
+  @Override
+  public boolean include(String name) {
+    return ChangeFeed.isReplication(name);
+  }
+
+  @Override
+  public Optional<String> storeOfCopy(String name) {
+    // The ARN of a target ends with its bucket.
+    return Optional.of(name.substring(0, name.lastIndexOf(':')));
+  }
+
+  @Override
+  public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
+    var bucket = feed.bucket();
+    var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));
+    if (rules.isEmpty()) {
+      return NONE;
+    }
+    var target =
+        targets
+            .find(bucket.id(), name)
+            .orElseThrow(() -> new IOException("the bucket has no such target any more"));
+    var document = ReplicationDocument.KIND.parser().apply(rules.get());
+    try {
+      var connection = connect(target);
+      var owner = own.actingFor(bucket.owner());
+      var buffers = memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB));
+      var consumer =
+          switch (target.form()) {
+            case Form.Replica() ->
+                new BucketReplica(
+                    index,
+                    bucket,
+                    target,
+                    document,
+                    this::encryptionOf,
+                    owner,
+                    connection.client.actingFor(bucket.owner()),
+                    cipher,
+                    targets.progress().of(bucket.id(), name),
+                    connection.parallelCount,
+                    buffers,
+                    throttle(target),
+                    steps);
+            case Form.Backup form ->
+                new BucketBackup(
+                    index,
+                    bucket,
+                    target,
+                    document,
+                    this::encryptionOf,
+                    owner,
+                    folder(connection, target, form),
+                    form,
+                    connection.hasVersions,
+                    targets.progress().of(bucket.id(), name),
+                    buffers,
+                    throttle(target),
+                    steps);
+          };
+      return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
+    } catch (InterruptedException stopping) {
+      throw interrupted(stopping);
+    }
+  }
+
+  /** Returns the headers that give a copy the KMS key of an object; none if it has none. */
+  private Headers encryptionOf(ObjectInfo object) {
+    return ObjectEncryption.kmsKey(object.headers())
+        .map(targets::kmsKeyName)
+        .map(ObjectEncryption::withKmsKey)
+        .orElse(Headers.EMPTY);
+  }
+
+  private static IOException interrupted(InterruptedException stopping) {
+    Thread.currentThread().interrupt();
+    var failure = new InterruptedIOException("the server is stopping");
+    failure.initCause(stopping);
+    return failure;
+  }
+
+  private static S3Client client(ReplicationTarget target) throws IOException {
+    return client(target, ATTEMPTS, TIMEOUT);
+  }
+
+  private static S3Client client(ReplicationTarget target, int attempts, Duration timeout)
+      throws IOException {
+    return new S3Client(
+        target.endpoint(),
+        new ClientKey(target.accessKeyId(), target.secret(), Optional.empty()),
+        Optional.empty(),
+        attempts,
+        timeout);
+  }
+
+  /**
+   * Tests a target, and begins the backup in one that is no Ninebark.
+   *
+   * @throws IOException if objects cannot be copied to it; the message says why
+   */
+  public ReplicationTarget test(Bucket bucket, ReplicationTarget target) throws IOException {
+    try (var connection = new Connection(target)) {
+      var client =
+          target.form() instanceof Form.Replica
+              ? connection.client.actingFor(bucket.owner())
+              : connection.client;
+      var path = "/" + target.bucket();
+      // Unlike HEAD, it has a response that says why it fails.
+      var versioning = client.document(path + "?versioning=");
+      if (target.form() instanceof Form.Replica && isNinebark(client, path)) {
+        if (!versioning.optional("Status").orElse("").equals("Enabled")) {
+          throw new IOException("the bucket there needs versioning");
+        }
+        requireRight(client, path);
+        return target;
+      }
+      var form =
+          target.form() instanceof Form.Backup backup ? backup : new Form.Backup("", "", false);
+      settings.start(folder(connection, target, form), bucket, form);
+      return target.as(form);
+    } catch (InterruptedException stopping) {
+      throw interrupted(stopping);
+    }
+  }
+
+  private static boolean isNinebark(S3Client client, String path)
+      throws IOException, InterruptedException {
+    return client
+        .send("HEAD", path, Headers.EMPTY, BodyHandlers.discarding())
+        .header(ReplicaHeader.NAME)
+        .isPresent();
+  }
+
+  /**
+   * Creates the bucket of a backup with versioning, unless the other store has it.
+   *
+   * @return sentences about the differences between the backup and this store
+   */
+  List<String> prepareBackup(ReplicationTarget target, Form.Backup form) throws IOException {
+    var path = "/" + target.bucket();
+    try (var client = client(target)) {
+      boolean hasVersions;
+      try {
+        var _ = client.document(path + "?versioning=");
+        hasVersions = hasVersions(client, target.bucket());
+      } catch (S3Client.RefusedException missing) {
+        if (missing.status() != NOT_FOUND) {
+          throw missing;
+        }
+        var _ = client.send("PUT", path, Headers.EMPTY, BodyHandlers.discarding());
+        BucketCopier.enableVersioning(client, target.bucket());
+        hasVersions = true;
+      }
+      return List.of(
+          "Versions get new ids and times there. 'ninebark restore --from' brings back the original"
+              + " ones.",
+          hasVersions
+              ? "Versions that are deleted here for good stay there, until a lifecycle rule of %s"
+                      .formatted(target.bucket())
+                  + " deletes them."
+              : "%s has no versioning, so it has only the newest version of each object. To keep"
+                      .formatted(target.bucket())
+                  + " older and deleted ones, turn it on.",
+          form.isEncrypted()
+              ? "Contents are encrypted with this store's root key. Names, metadata and tags are"
+                  + " not."
+              : "Contents are not encrypted: add --encrypt if the other store must not read them.");
+    } catch (InterruptedException stopping) {
+      throw interrupted(stopping);
+    }
+  }
+
+  /**
+   * Creates the bucket of a target with versioning, unless the other store has it, and copies its
+   * settings.
+   *
+   * @param allowsOwnSettings false to refuse a bucket there that has settings of its own: it may be
+   *     left from a deleted one, whose policy or lifecycle rules would apply to the new objects
+   * @return a sentence about each setting that stays different there
+   */
+  List<String> createBucket(Bucket bucket, ReplicationTarget target, boolean allowsOwnSettings)
+      throws IOException {
+    var path = "/" + target.bucket();
+    try (var client = client(target).actingFor(bucket.owner())) {
+      boolean isNew = false;
+      try {
+        // Unlike HEAD, it has a response that says why it fails.
+        var _ = client.document(path + "?versioning=");
+        requireOther(client, bucket, target.bucket());
+      } catch (S3Client.RefusedException missing) {
+        if (missing.status() != NOT_FOUND) {
+          throw missing;
+        }
+        BucketCopier.create(client, target.bucket(), bucket.lock().isPresent(), Headers.EMPTY);
+        isNew = true;
+      }
+      if (!isNinebark(client, path)) {
+        if (isNew) {
+          var _ = client.send("DELETE", path, Headers.EMPTY, BodyHandlers.discarding());
+        }
+        throw new IOException(
+            "%s is no Ninebark, so it takes only backups: add a bucket for all of them, such as --to %s/backup"
+                .formatted(target.endpoint().getAuthority(), target.endpoint()));
+      }
+      BucketCopier.enableVersioning(client, target.bucket());
+      var later =
+          isNew || allowsOwnSettings || bucket.documents().contains(DocumentName.SHARED)
+              ? List.<String>of()
+              : copiedSettings.sendUnlessLater(bucket, target, client);
+      if (!later.isEmpty()) {
+        throw new IOException(
+            "the other site has a bucket of this name with settings of its own (%s): delete it, or accept them with 'ninebark replicate start'"
+                .formatted(String.join(", ", later)));
+      }
+      var merged = copiedSettings.copyAll(bucket, target, client);
+      return Stream.concat(
+              merged.refused().entrySet().stream()
+                  .map(each -> each.getKey() + ": " + each.getValue()),
+              merged.later().stream()
+                  .map(kind -> kind + ": the other store has its own, which was changed later"))
+          .toList();
+    } catch (InterruptedException stopping) {
+      throw interrupted(stopping);
+    }
+  }
+
+  /**
+   * Refuses a bucket of the same name that belongs to another account, or that is this bucket, by
+   * its exact time of creation.
+   */
+  private static void requireOther(S3Client client, Bucket bucket, String name)
+      throws IOException, InterruptedException {
+    var found =
+        client.document("/").all("Buckets").stream()
+            .flatMap(list -> list.all("Bucket").stream())
+            .filter(each -> each.required("Name").equals(name))
+            .findFirst()
+            .orElseThrow(() -> new IOException("it belongs to another account at the other site"));
+    if (Instant.parse(found.required("CreationDate")).equals(bucket.created())) {
+      throw new IOException("%s is this store itself".formatted(client.endpoint().getAuthority()));
+    }
+  }
+
+  /** Sends a request that changes nothing, but requires the right to write replicas. */
+  private static void requireRight(S3Client client, String path)
+      throws IOException, InterruptedException {
+    try {
+      var upload = path + "/replication-test?uploadId=none";
+      var _ = client.send("DELETE", upload, ReplicaHeader.VALUE, BodyHandlers.discarding());
+    } catch (S3Client.RefusedException refused) {
+      if (refused.status() != NOT_FOUND) {
+        throw refused;
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    connections.values().forEach(Connection::close);
+    own.close();
+  }
+}

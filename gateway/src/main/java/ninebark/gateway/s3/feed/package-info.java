@@ -1,5 +1,0 @@
-/**
- * Sends the changes of buckets to consumers outside the store. The index keeps them until each
- * consumer has received them.
- */
-package ninebark.gateway.s3.feed;

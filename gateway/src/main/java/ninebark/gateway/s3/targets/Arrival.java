@@ -1,0 +1,17 @@
+package ninebark.gateway.s3.targets;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Report of another site that copies its changes to this one. After its loss, it says what may be
+ * missing here.
+ *
+ * @param address from which the report came
+ * @param complete time until which all changes there have arrived; empty while objects from before
+ *     the first copy are still arriving
+ */
+public record Arrival(String address, Optional<Instant> complete) {
+  /** Beginning of the names of the reports, each of which ends with the id of a site. */
+  public static final String REPORT = "arrival/";
+}

@@ -1,0 +1,201 @@
+package ninebark.gateway.s3.targets;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.http.xml.XmlReader;
+import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.s3.targets.ReplicationTarget.Form;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.Command;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+
+/**
+ * The targets of each bucket. Replication rules can name only these, because the server sends
+ * requests to them. Threads: safe.
+ */
+public final class ReplicationTargets {
+  private static final DocumentName DOCUMENT = DocumentName.of("ninebark-replication-targets");
+  private static final String ROOT = "Targets";
+  private static final String BACKUP = "Backup";
+  private static final int BUCKETS_PAGE = 100;
+
+  private final Index index;
+  private final SecretBox secrets;
+  private final UnaryOperator<String> kmsKeyNames;
+  private volatile Test test = (_, target) -> target;
+  private volatile CopyProgress progress = new CopyProgress(Instant.EPOCH, List::of);
+
+  /** Tests a target before it is added. */
+  public interface Test {
+    /**
+     * Returns the target with the form of copies that it can keep.
+     *
+     * @throws IOException if objects cannot be copied to it; the message says why
+     */
+    ReplicationTarget require(Bucket bucket, ReplicationTarget target) throws IOException;
+  }
+
+  /**
+   * @param secrets encrypts the access keys
+   * @param kmsKeyNames returns the name of a KMS key in other stores
+   */
+  public ReplicationTargets(Index index, SecretBox secrets, UnaryOperator<String> kmsKeyNames) {
+    this.kmsKeyNames = kmsKeyNames;
+    this.index = index;
+    this.secrets = secrets;
+  }
+
+  public void setTest(Test added) {
+    test = added;
+  }
+
+  public void setProgress(CopyProgress made) {
+    progress = made;
+  }
+
+  /** Returns the copies that this process has made. */
+  public CopyProgress progress() {
+    return progress;
+  }
+
+  /** Returns the name that a KMS key of this store has in other stores. */
+  public String kmsKeyName(String arn) {
+    return kmsKeyNames.apply(arn);
+  }
+
+  /** Returns the targets of a bucket. */
+  public List<ReplicationTarget> of(BucketId bucket) throws IOException {
+    var text = index.query(new Query.ReadDocument(bucket, DOCUMENT));
+    var targets = new ArrayList<ReplicationTarget>();
+    if (text.isPresent()) {
+      var root = XmlReader.read(text.get().getBytes(StandardCharsets.UTF_8)).expect(ROOT);
+      for (var element : root.all("Target")) {
+        var secret =
+            secrets
+                .open(SecretBox.Purpose.ORIGIN_KEY, element.required("SealedSecret"))
+                .orElseThrow(
+                    () -> new IOException("the access key of a replication target is damaged"));
+        targets.add(
+            new ReplicationTarget(
+                URI.create(element.required("Endpoint")),
+                element.required("Bucket"),
+                element.required("AccessKeyId"),
+                secret,
+                new Bandwidth(
+                    Long.parseLong(element.required("BytesPerSecond")),
+                    Integer.parseInt(element.required("FromHour")),
+                    Integer.parseInt(element.required("ToHour"))),
+                element.child(BACKUP).isPresent()
+                    ? backup(element.child(BACKUP).get())
+                    : new Form.Replica(),
+                element.required("TakesAll").equals("true")));
+      }
+    }
+    return targets;
+  }
+
+  private static Form backup(XmlElement element) {
+    return new Form.Backup(
+        element.optional("Folder").orElse(""),
+        element.optional("Prefix").orElse(""),
+        element.required("IsEncrypted").equals("true"));
+  }
+
+  /** Returns the target with this ARN, if the bucket has it. */
+  public Optional<ReplicationTarget> find(BucketId bucket, String arn) throws IOException {
+    return of(bucket).stream().filter(target -> target.arn().equals(arn)).findFirst();
+  }
+
+  /**
+   * Adds a target, or replaces the one of the same address.
+   *
+   * @throws ninebark.gateway.http.error.S3Exception {@code InvalidRequest} if nothing can be copied
+   *     to it
+   */
+  public void add(Bucket bucket, ReplicationTarget target) throws IOException {
+    ReplicationTarget tested;
+    try {
+      tested = test.require(bucket, target);
+    } catch (IOException useless) {
+      throw S3Error.INVALID_REQUEST.because(
+          "Objects cannot be copied to %s: %s".formatted(target.arn(), useless.getMessage()));
+    }
+    var targets = of(bucket.id());
+    targets.removeIf(other -> other.arn().equals(target.arn()));
+    targets.add(tested);
+    write(bucket.id(), targets);
+  }
+
+  /** Removes a target that no rule names. */
+  public void remove(Bucket bucket, String arn) throws IOException {
+    var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));
+    if (rules.map(ReplicationDocument.KIND.parser()).stream()
+        .flatMap(document -> document.rules().stream())
+        .anyMatch(rule -> rule.destination().equals(arn))) {
+      throw S3Error.INVALID_REQUEST.because(
+          "A replication rule copies objects to this target. Please remove the rule first.");
+    }
+    var targets = of(bucket.id());
+    targets.removeIf(target -> target.arn().equals(arn));
+    write(bucket.id(), targets);
+  }
+
+  /** Encrypts the access keys of all targets under the newest version of the root key. */
+  public void sealAgain() throws IOException {
+    Optional<BucketId> after = Optional.empty();
+    List<Bucket> page;
+    do {
+      page = index.query(new Query.ListBucketsWithDocument(DOCUMENT, after, BUCKETS_PAGE));
+      for (var bucket : page) {
+        after = Optional.of(bucket.id());
+        write(bucket.id(), of(bucket.id()));
+      }
+    } while (page.size() == BUCKETS_PAGE);
+  }
+
+  private void write(BucketId bucket, List<ReplicationTarget> targets) throws IOException {
+    var xml = XmlWriter.plain(1024).open(ROOT);
+    for (var target : targets) {
+      xml.open("Target")
+          .text("Endpoint", target.endpoint().toString())
+          .text("Bucket", target.bucket())
+          .text("AccessKeyId", target.accessKeyId())
+          .text("SealedSecret", secrets.seal(SecretBox.Purpose.ORIGIN_KEY, target.secret()))
+          .text("BytesPerSecond", target.bandwidth().bytesPerSecond())
+          .text("FromHour", target.bandwidth().fromHour())
+          .text("ToHour", target.bandwidth().toHour())
+          .text("TakesAll", target.takesAll());
+      if (target.form() instanceof Form.Backup(var folder, var prefix, var isEncrypted)) {
+        xml.open(BACKUP)
+            .text("Folder", folder)
+            .text("Prefix", prefix)
+            .text("IsEncrypted", isEncrypted)
+            .close(BACKUP);
+      }
+      xml.close("Target");
+    }
+    var text = new String(xml.close(ROOT).bytes(), StandardCharsets.UTF_8);
+    var reply =
+        index.submit(
+            targets.isEmpty()
+                ? new Command.DeleteDocument(bucket, DOCUMENT)
+                : new Command.PutDocument(bucket, DOCUMENT, text));
+    if (!(reply instanceof Reply.ChangeBucket.Changed)) {
+      throw S3Error.NO_SUCH_BUCKET.exception();
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package ninebark.gateway.record.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AuditWriterTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+
+  private static AuditEvent denial(int source) {
+    return new AuditEvent(
+        Instant.EPOCH,
+        "id",
+        AuditEvent.ANONYMOUS,
+        "",
+        "10.0." + source / 256 + "." + source % 256,
+        "s3:GetObject",
+        "",
+        Map.of(),
+        AuditEvent.Decision.DENIED,
+        403,
+        "AccessDenied");
+  }
+
+  @Test
+  void a_flood_of_denials_takes_few_lines() throws Exception {
+    try (var log = AuditWriter.start(folder, 1 << 20, new SimpleMeterRegistry(), TIMEOUT)) {
+      for (int i = 0; i < 9_000; i++) {
+        log.add(denial(i % 3_000));
+      }
+    }
+    // The start, a thousand addresses, the end, repetitions, and all others together.
+    assertThat(AuditVerification.verify(folder, Optional.empty()).lastLine())
+        .isEqualTo(1 + 1_000 + 1 + 1_000 + 1);
+    assertThat(Files.readString(AuditFiles.list(folder).getLast())).contains("\"times\":6000");
+  }
+
+  @Test
+  void a_full_disk_is_reported_and_blocks_no_request() throws Exception {
+    Files.createSymbolicLink(folder.resolve("audit-000000000001.jsonl"), Path.of("/dev/full"));
+    var meters = new SimpleMeterRegistry();
+    try (var log = AuditWriter.start(folder, 1 << 20, meters, TIMEOUT)) {
+      var end = System.nanoTime() + TIMEOUT.toNanos();
+      while (log.failure().isEmpty() && System.nanoTime() < end) {
+        Thread.onSpinWait();
+      }
+      assertThat(log.failure()).isPresent();
+      assertThat(meters.get("ninebark.audit.lost").counter().count()).isPositive();
+    }
+  }
+}

@@ -1,0 +1,327 @@
+package ninebark.gateway.remote.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ComparisonSteps;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
+import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Change;
+import ninebark.metadata.Command;
+import ninebark.metadata.Content;
+import ninebark.metadata.ETag;
+import ninebark.metadata.NewObject;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.FairSemaphore;
+import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BucketReplicaTest {
+  private static final AccountId OWNER = new AccountId("owner");
+  private static final ObjectKey KEY = new ObjectKey("k");
+
+  private final MemoryIndex index = new MemoryIndex();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final CopyProgress.Count count =
+      new CopyProgress(Instant.EPOCH, List::of).of(new BucketId(1), "any");
+  private final Bucket bucket =
+      ((Reply.CreateBucket.Created)
+              index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "us-east-1")))
+          .bucket();
+
+  private ComparisonSteps steps = new ComparisonSteps(Duration.ofHours(1));
+
+  /** Both stores. While a copy arrives, a client deletes its version. */
+  private void serve(HttpExchange exchange, VersionId version) throws IOException {
+    requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+    exchange.getRequestBody().readAllBytes();
+    if (exchange.getRequestMethod().equals("GET")) {
+      exchange.getResponseHeaders().add("ETag", "\"e\"");
+      exchange.sendResponseHeaders(200, 1);
+      exchange.getResponseBody().write('x');
+    } else {
+      index.submit(
+          new Command.DeleteObject(
+              bucket.id(), KEY, new VersionSelector.Exactly(version), Precondition.NONE, false));
+      try {
+        Thread.sleep(200);
+      } catch (InterruptedException stopped) {
+        Thread.currentThread().interrupt();
+      }
+      exchange.sendResponseHeaders(200, -1);
+    }
+    exchange.close();
+  }
+
+  private VersionId put(int length) {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var content = new Content.Inline(new byte[length]);
+    var object =
+        new NewObject(new ETag("e"), length, "STANDARD", OWNER, List.of(), List.of(), content);
+    var put = new Command.PutObject(bucket.id(), KEY, object, Precondition.NONE);
+    return ((Reply.PutObject.Stored) index.submit(put)).version().orElseThrow();
+  }
+
+  /** Another process may have copied the deletion before. */
+  @Test
+  void a_copy_that_arrives_after_the_deletion_of_its_version_is_deleted() throws Exception {
+    var version = put(1);
+
+    copy(version, exchange -> serve(exchange, version));
+
+    assertThat(requests).last().isEqualTo("DELETE /copy/k?versionId=" + version.text());
+  }
+
+  /** Otherwise the many copies to a distant site would need more memory than a server has. */
+  @Test
+  void an_object_is_sent_while_it_is_read_unless_it_is_small() throws Exception {
+    int half = 100_000;
+    var hasArrived =
+        new CompletableFuture<Boolean>().completeOnTimeout(false, 20, TimeUnit.SECONDS);
+
+    copy(
+        put(2 * half),
+        exchange -> {
+          try (exchange) {
+            if (exchange.getRequestMethod().equals("GET")) {
+              exchange
+                  .getResponseHeaders()
+                  .add("content-range", "bytes 0-%d/%d".formatted(2 * half - 1, 2 * half));
+              exchange.sendResponseHeaders(
+                  exchange.getRequestHeaders().containsKey("range") ? 206 : 200, 2 * half);
+              exchange.getResponseBody().write(new byte[half]);
+              exchange.getResponseBody().flush();
+              var _ = hasArrived.join();
+              exchange.getResponseBody().write(new byte[half]);
+            } else {
+              if (exchange.getRequestBody().read() >= 0) {
+                hasArrived.complete(true);
+              }
+              exchange.getRequestBody().readAllBytes();
+              exchange.sendResponseHeaders(200, -1);
+            }
+          }
+        });
+
+    assertThat(hasArrived).isCompletedWithValue(true);
+  }
+
+  private static Change change(Change.Kind kind, VersionId version) {
+    return new Change(
+        1,
+        kind,
+        KEY,
+        version,
+        Optional.of(new ETag("e")),
+        1,
+        Instant.EPOCH,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {403, 501})
+  void the_deletion_of_an_object_without_an_id_is_not_dropped_while_the_other_site_fails(int status)
+      throws Exception {
+    var deletion = change(Change.Kind.DELETE, VersionId.NULL);
+
+    with(
+        exchange -> {
+          exchange.sendResponseHeaders(status, -1);
+          exchange.close();
+        },
+        replica ->
+            assertThatThrownBy(() -> replica.receive(deletion)).isInstanceOf(IOException.class));
+  }
+
+  @Test
+  void a_version_that_each_comparison_finds_refused_is_counted_and_reported_once()
+      throws Exception {
+    var version = put(1);
+    index.submit(new Command.WatchChanges(bucket.id()));
+    var listed =
+        """
+        <Version><Key>k</Key><VersionId>%s</VersionId><ETag>e</ETag>
+        <Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Version>
+        """
+            .formatted(version.text());
+
+    with(
+        exchange -> listAndRefuse(exchange, listed),
+        replica -> {
+          replica.miss(List.of());
+          replica.miss(List.of());
+        });
+
+    assertThat(count.refused().sum()).isEqualTo(1);
+    assertThat(index.query(new Query.ListChanges(0, bucket.id(), 0, 10)))
+        .extracting(Change::kind)
+        .containsExactly(Change.Kind.FAIL_REPLICATION);
+  }
+
+  @Test
+  void a_comparison_ends_although_many_delete_markers_are_refused() throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var markers = new StringBuilder();
+    for (int number = 100; number < 250; number++) {
+      markers.append(addMarker("k" + number));
+    }
+
+    with(
+        exchange ->
+            listAndRefuse(
+                exchange,
+                exchange.getRequestURI().getPath().startsWith("/copy") ? "" : markers.toString()),
+        replica -> replica.miss(List.of()));
+
+    assertThat(count.refused().sum()).isEqualTo(150);
+  }
+
+  /** Adds a delete marker, and returns its entry in a listing. */
+  private String addMarker(String key) {
+    var delete = new Command.DeleteObject(bucket.id(), new ObjectKey(key), Precondition.NONE);
+    var added = (Reply.DeleteObject.MarkerAdded) index.submit(delete);
+    return """
+    <DeleteMarker><Key>%s</Key><VersionId>%s</VersionId>
+    <LastModified>2026-01-01T00:00:00Z</LastModified></DeleteMarker>
+    """
+        .formatted(key, added.version().text());
+  }
+
+  @Test
+  void a_comparison_goes_on_behind_its_finished_keys_and_counts_each_refusal_once()
+      throws Exception {
+    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    var markers = new TreeMap<String, String>();
+    List.of("a", "b", "c").forEach(key -> markers.put(key, addMarker(key)));
+    steps = new ComparisonSteps(Duration.ZERO);
+    var isDown = new AtomicBoolean();
+
+    with(
+        exchange -> {
+          var uri = exchange.getRequestURI();
+          if (isDown.get() && !exchange.getRequestMethod().equals("GET")) {
+            exchange.sendResponseHeaders(501, -1);
+            exchange.close();
+          } else if (uri.getPath().equals("/photos")) {
+            var after = uri.getQuery().replaceFirst("^.*?(key-marker=|$)", "");
+            requests.add(after);
+            listAndRefuse(exchange, String.join("", markers.tailMap(after, false).values()));
+          } else {
+            listAndRefuse(exchange, "");
+          }
+        },
+        replica -> {
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          isDown.set(true);
+          assertThatThrownBy(() -> steps.runNext(replica, List.of()))
+              .isInstanceOf(IOException.class);
+          isDown.set(false);
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          assertThat(steps.runNext(replica, List.of())).isFalse();
+          assertThat(steps.runNext(replica, List.of())).isTrue();
+        });
+
+    assertThat(requests).containsExactly("", "a", "a", "b", "c");
+    assertThat(count.refused().sum()).isEqualTo(3);
+  }
+
+  /** Both stores. Each lists versions, and refuses all other requests. */
+  private static void listAndRefuse(HttpExchange exchange, String versions) throws IOException {
+    try (exchange) {
+      if (!exchange.getRequestURI().toString().contains("versions=")) {
+        exchange.sendResponseHeaders(403, -1);
+        return;
+      }
+      var listing = "<ListVersionsResult>" + versions + "</ListVersionsResult>";
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write(listing.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private void copy(VersionId version, HttpHandler stores) throws Exception {
+    var change = change(Change.Kind.COMPLETE_UPLOAD, version);
+    with(stores, replica -> assertThat(replica.receive(change)).isTrue());
+  }
+
+  private void with(HttpHandler stores, ThrowingConsumer<BucketReplica> test) throws Exception {
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/", stores);
+    server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+    server.start();
+    var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+    var target =
+        new ReplicationTarget(
+            endpoint,
+            "copy",
+            "KEY",
+            "secret",
+            Bandwidth.UNLIMITED,
+            new ReplicationTarget.Form.Replica(),
+            false);
+    var rule =
+        new Rule(
+            "r", 1, true, "", List.of(), true, true, true, true, target.arn(), Optional.empty());
+    try (var store =
+        new S3Client(
+            endpoint, new ClientKey("KEY", "secret", Optional.empty()), Optional.empty())) {
+      var replica =
+          new BucketReplica(
+              index,
+              bucket,
+              target,
+              new ReplicationDocument(List.of(rule)),
+              _ -> Headers.EMPTY,
+              store,
+              store,
+              new DataCipher(new byte[32]),
+              count,
+              1,
+              new FairSemaphore(1 << 20),
+              new Throttle(0),
+              steps);
+      test.accept(replica);
+    } finally {
+      server.stop(0);
+    }
+  }
+}

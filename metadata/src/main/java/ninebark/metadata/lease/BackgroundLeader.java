@@ -1,0 +1,119 @@
+package ninebark.metadata.lease;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.function.LongConsumer;
+import ninebark.metadata.Command;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.storagenode.background.BackgroundLoop;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Elects the one gateway that does the background work of the cluster, by a lease that the index
+ * grants. It also reads the current GC watermark, because new stripes must be created later.
+ *
+ * <p>A process that was suspended may believe for a moment longer that it holds the lease. Then
+ * work is done twice, without harm: the index checks each decision again, and shards are erased
+ * only if their stripe is garbage past its grace period, or unreferenced and older than the GC
+ * watermark. A gateway that does not know a new GC watermark yet loses nothing either: the index
+ * refuses its commit.
+ *
+ * <p>Threads: one of its own; {@link #isHeld} is safe for any.
+ */
+public final class BackgroundLeader implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BackgroundLeader.class);
+
+  /** After this time without a renewal another gateway takes over. */
+  public static final Duration LEASE = Duration.ofSeconds(10);
+
+  private static final int RENEWALS_PER_LEASE = 3;
+
+  private final UUID self = UUID.randomUUID();
+  private final Index index;
+  private final Duration lease;
+  private final LongConsumer gcWatermark;
+  private final BackgroundLoop loop;
+
+  /** On the steady clock of this process, counted from before the request to the index. */
+  private volatile long heldUntilNanos = System.nanoTime();
+
+  private BackgroundLeader(
+      Index index, Duration lease, LongConsumer gcWatermark, MeterRegistry meters) {
+    this.index = index;
+    this.lease = lease;
+    this.gcWatermark = gcWatermark;
+    Gauge.builder(
+            "ninebark.background.leader",
+            this,
+            backgroundLeader -> backgroundLeader.isHeld() ? 1 : 0)
+        .description(
+            "1 if this process does the background work: scrub, repair, garbage collection and"
+                + " lifecycle rules")
+        .register(meters);
+    loop = new BackgroundLoop("background-leader", renewalInterval(), () -> {}, this::runOnce);
+  }
+
+  /** Starts to request the lease. The receiver gets the current GC watermark repeatedly. */
+  public static BackgroundLeader start(
+      Index index, Duration lease, LongConsumer gcWatermark, MeterRegistry meters) {
+    var backgroundLeader = new BackgroundLeader(index, lease, gcWatermark, meters);
+    backgroundLeader.loop.start();
+    return backgroundLeader;
+  }
+
+  public boolean isHeld() {
+    return System.nanoTime() - heldUntilNanos < 0;
+  }
+
+  private Duration runOnce() {
+    try {
+      renew();
+      gcWatermark.accept(index.query(new Query.ReadGcWatermark()));
+    } catch (IOException offline) {
+      // The lease expires by itself, and the gateway reports that the index is offline.
+      LOG.debug("the lease was not renewed", offline);
+    }
+    return renewalInterval();
+  }
+
+  private Duration renewalInterval() {
+    return lease.dividedBy(RENEWALS_PER_LEASE);
+  }
+
+  private void renew() throws IOException {
+    boolean before = isHeld();
+    long requestedNanos = System.nanoTime();
+    switch (index.submit(new Command.AcquireLease(self, lease.toMillis()))) {
+      case Reply.AcquireLease.Acquired() -> {
+        heldUntilNanos = requestedNanos + lease.toNanos();
+        if (!before) {
+          LOG.info(
+              "background leader: this process scrubs, repairs, collects garbage and applies"
+                  + " lifecycle rules");
+        }
+      }
+      case Reply.AcquireLease.HeldByAnother(var holder) -> {
+        heldUntilNanos = requestedNanos;
+        if (before) {
+          LOG.info("background leader: another process has taken over");
+        }
+      }
+    }
+  }
+
+  /** Releases the lease, so that another process need not wait for its end. */
+  @Override
+  public void close() throws IOException {
+    loop.close();
+    if (isHeld()) {
+      heldUntilNanos = System.nanoTime();
+      index.submit(new Command.AcquireLease(self, 0));
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package ninebark.metadata.partition;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import ninebark.metadata.Command;
+import ninebark.metadata.Index;
+import ninebark.metadata.Partition;
+import ninebark.metadata.Partition.Replica;
+import ninebark.metadata.PartitionPlacement;
+import ninebark.metadata.PartitionPlacement.Server;
+import ninebark.metadata.PartitionUse;
+import ninebark.metadata.raft.IndexMembers;
+
+/**
+ * Spreads the replicas and leaders of the partitions over the servers of the index. One replica
+ * moves at a time, so the servers copy little at once. Any process may take the next step.
+ */
+public final class PartitionBalancer {
+  /** Connects to the members of a partition. */
+  public interface Groups {
+    IndexMembers connect(UUID group) throws IOException;
+  }
+
+  private final Index index;
+  private final UUID first;
+  private final Groups groups;
+
+  /**
+   * @param first group of the first partition
+   */
+  public PartitionBalancer(Index index, UUID first, Groups groups) {
+    this.index = index;
+    this.first = first;
+    this.groups = groups;
+  }
+
+  /** Returns the members of the first partition. */
+  List<Server> servers() throws IOException {
+    try (var members = groups.connect(first)) {
+      return members.servers();
+    }
+  }
+
+  /** Returns true if no partition is changing its replicas. */
+  public static boolean isSettled(List<PartitionList.Row> rows) {
+    return rows.stream().allMatch(row -> row.use().members().isSettled());
+  }
+
+  /**
+   * Begins the next change of replicas, unless another one is in progress.
+   *
+   * @param rows all partitions
+   * @return a sentence about the change; empty if none began
+   */
+  public Optional<String> moveReplica(List<PartitionList.Row> rows) throws IOException {
+    if (rows.size() == 1) {
+      return Optional.empty();
+    }
+    var change = isSettled(rows) ? next(rows) : cancellation(rows);
+    if (change.isEmpty()) {
+      return Optional.empty();
+    }
+    var _ = index.submit(change.get());
+    return Optional.of(
+        "partition %d moves to %s"
+            .formatted(
+                change.get().partition().number(),
+                String.join(
+                    ", ", change.get().replicas().stream().map(Replica::id).sorted().toList())));
+  }
+
+  private Optional<Command.PlacePartition> next(List<PartitionList.Row> rows) throws IOException {
+    var bytes = new LinkedHashMap<Partition, Long>();
+    rows.forEach(row -> row.partition().ifPresent(each -> bytes.put(each, row.use().bytes())));
+    return new PartitionPlacement(servers(), List.copyOf(bytes.keySet()), bytes::get).next();
+  }
+
+  /**
+   * Returns the end of a change whose new replica is offline, because it would delay all others.
+   */
+  private Optional<Command.PlacePartition> cancellation(List<PartitionList.Row> rows)
+      throws IOException {
+    var online = rows.getFirst().use().members().responsive();
+    for (var row : rows.subList(1, rows.size())) {
+      var partition = row.partition().orElseThrow();
+      var members = row.use().members().all();
+      if (partition.replicaIds().stream()
+          .anyMatch(id -> !members.contains(id) && !online.contains(id))) {
+        var kept =
+            servers().stream()
+                .map(Server::replica)
+                .filter(each -> members.contains(each.id()))
+                .toList();
+        return Optional.of(new Command.PlacePartition(partition, kept));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Takes the next step: moves a replica, or else a leader if all replicas respond.
+   *
+   * @return a sentence about the change; empty if none began
+   */
+  Optional<String> step(List<PartitionList.Row> rows) throws IOException {
+    var moved = moveReplica(rows);
+    var members = rows.stream().map(row -> row.use().members()).toList();
+    if (moved.isPresent() || !members.stream().allMatch(PartitionUse.Members::isComplete)) {
+      return moved;
+    }
+    var successor = PartitionPlacement.nextLeader(members);
+    if (successor.isEmpty()) {
+      return Optional.empty();
+    }
+    var partition = rows.get(successor.get().position()).partition().orElseThrow();
+    try (var group = groups.connect(partition.group())) {
+      group.transferLeadership(successor.get().replica());
+    }
+    return Optional.of(
+        "partition %d is led by %s".formatted(partition.number(), successor.get().replica()));
+  }
+}

@@ -1,0 +1,155 @@
+package ninebark.metadata.partition;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.metadata.Index;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Partition;
+import ninebark.metadata.PartitionUse;
+import ninebark.metadata.Query;
+import ninebark.metadata.SplitLimits;
+import ninebark.metadata.SplitReason;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The partitions of the index in the order of their keys, with size and load.
+ *
+ * @param obstacle the reason why none is split now, if one needs it
+ */
+public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
+  /**
+   * @param partition empty for the first one
+   * @param from its first key; empty for the first partition
+   * @param hotKey the key with the most requests, if any has many of them
+   * @param limits above which it is split
+   */
+  public record Row(
+      Optional<Partition> partition,
+      Optional<String> from,
+      PartitionUse use,
+      Optional<String> hotKey,
+      SplitLimits limits) {
+    /** Returns the number of the partition; 0 for the first one. */
+    public long number() {
+      return partition.map(Partition::number).orElse(0L);
+    }
+
+    /** Returns the names of the servers that have the partition, and of one that gets it. */
+    public String replicas() {
+      var members = use.members();
+      var wanted = partition.map(Partition::replicaIds).orElse(members.all());
+      return Stream.concat(members.all().stream(), wanted.stream())
+          .distinct()
+          .sorted()
+          .map(
+              id ->
+                  id
+                      + (!members.all().contains(id)
+                          ? " (joins)"
+                          : wanted.contains(id) ? "" : " (leaves)"))
+          .collect(Collectors.joining(", "));
+    }
+
+    SplitReason reason() {
+      return SplitReason.of(use, limits);
+    }
+
+    /** Returns why the partition should be split, or cannot be; empty if it is fine. */
+    public Optional<String> problem() {
+      return switch (reason()) {
+        case NONE -> Optional.empty();
+        case SIZE -> Optional.of("is too large: " + size());
+        case LOAD -> Optional.of("has too much load: " + load() + hot());
+        case HOT_KEY -> Optional.of("has a hot key, which no split can divide: " + load() + hot());
+      };
+    }
+
+    private String size() {
+      return Amounts.bytes(use.bytes()) + " of " + Amounts.bytes(limits.maxBytes());
+    }
+
+    private String load() {
+      return "%d of %d requests/s"
+          .formatted(use.requestsPerMinute() / 60, limits.maxRequestsPerSecond());
+    }
+
+    private String hot() {
+      return hotKey
+          .map(key -> ", %d %% for %s".formatted(use.hottest().orElseThrow().percent(), key))
+          .orElse("");
+    }
+
+    private boolean needsSplit() {
+      return reason().needsSplit();
+    }
+
+    /** Returns true if the partition before this one can take its keys, and is small too. */
+    boolean canBeMerged(Row before) {
+      return limits.allowMerge(use, before.use)
+          && before.use.isTrimmed()
+          && use.mergeObstacle().isEmpty();
+    }
+  }
+
+  /** Asks the leader of each partition. */
+  public static PartitionList read(Index index, SplitLimits limits) throws IOException {
+    var rows = new ArrayList<Row>();
+    for (var partition : index.partitions()) {
+      var own = partition.query(new Query.ReadPartitionBounds()).own();
+      var use = partition.query(new Query.MeasurePartition());
+      var hotKey = use.hottest().map(PartitionUse.HotKey::position);
+      rows.add(
+          new Row(
+              own,
+              own.isEmpty() ? Optional.empty() : Optional.of(name(index, own.get().from())),
+              use,
+              hotKey.isEmpty() ? Optional.empty() : Optional.of(name(index, hotKey.get())),
+              limits));
+    }
+    return new PartitionList(
+        List.copyOf(rows),
+        rows.stream().anyMatch(Row::needsSplit)
+            ? SplitObstacles.find(index, rows)
+            : Optional.empty());
+  }
+
+  /** Returns a key as in addresses of S3. */
+  public static String name(Index index, KeyPosition position) throws IOException {
+    var bucket =
+        index.query(new Query.ListAllBuckets(position.bucket(), 1)).stream()
+            .filter(found -> found.id().equals(position.bucket()))
+            .map(found -> found.name().value())
+            .findFirst()
+            .orElse("(deleted bucket " + position.bucket().value() + ")");
+    return bucket + "/" + position.key().value();
+  }
+
+  /** Returns a sentence that says why a partition is, or is not, split or merged. */
+  public String explanation(Row row) {
+    var problem = row.problem();
+    return problem.isEmpty()
+        ? "needs no split: " + row.size() + ", " + row.load() + merge(row)
+        : problem.get()
+            + (row.needsSplit()
+                ? obstacle.map("; it is not split: "::concat).orElse("; it is split if that lasts")
+                : "");
+  }
+
+  /** Explains whether a small partition is merged with the one before it. */
+  private String merge(Row row) {
+    int at = partitions.indexOf(row);
+    if (at == 0 || !row.limits.allowMerge(row.use, partitions.get(at - 1).use)) {
+      return "";
+    }
+    var before = partitions.get(at - 1);
+    return row.canBeMerged(before)
+        ? "; it is merged with partition %d if both stay so small for an hour"
+            .formatted(before.number())
+        : "; it is not merged: "
+            + row.use.mergeObstacle().orElse("the last split is not finished yet");
+  }
+}

@@ -1,0 +1,46 @@
+package ninebark.metadata.partition;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.state.PartitionState;
+
+/** Finds uses of a store that do not work yet in an index with several partitions. */
+public final class SplitObstacles {
+  private static final int PAGE = 1_000;
+
+  private SplitObstacles() {}
+
+  /**
+   * Returns the reason why the store splits no partition by itself now; empty if there is none.
+   *
+   * @param partitions all of them
+   */
+  static Optional<String> find(Index index, List<PartitionList.Row> partitions) throws IOException {
+    if (!PartitionBalancer.isSettled(partitions)) {
+      return Optional.of("a replica is being moved");
+    }
+    return partitions.stream().allMatch(row -> row.use().isTrimmed())
+        ? find(index)
+        : Optional.of("the last split is not finished yet");
+  }
+
+  /** Returns a sentence about the first one that is found; empty if the index can be split. */
+  public static Optional<String> find(Index index) throws IOException {
+    for (var from = new BucketId(0); ; ) {
+      var page = index.query(new Query.ListAllBuckets(from, PAGE));
+      for (var bucket : page) {
+        if (bucket.hasOrigin()) {
+          return Optional.of(PartitionState.originObstacle(bucket));
+        }
+      }
+      if (page.size() < PAGE) {
+        return Optional.empty();
+      }
+      from = new BucketId(page.getLast().id().value() + 1);
+    }
+  }
+}
