@@ -481,7 +481,7 @@ public sealed interface Query<R> {
   record FindMiddle(boolean byLoad) implements Query<Optional<KeyPosition>> {}
 
   /**
-   * Executes a query of several partitions on one of them.
+   * Executes a query on one partition. The result may show sources of unfinished renames.
    *
    * @param query as {@code QueryFormat} writes it
    */

@@ -3,9 +3,11 @@ package ninebark.metadata.message;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.metadata.Transfer;
 import ninebark.storagenode.record.RecordCodec;
 
 /** The leader's response to a query: {@link MessageEnvelope} with magic "NBIA". */
@@ -30,6 +32,9 @@ public final class QueryResponseFormat {
      * @param next the next partition; empty if the key is before this one
      */
     record Moved<R>(Optional<Partition> next) implements Response<R> {}
+
+    /** The result may show objects that have another name already. */
+    record Renaming<R>(List<Transfer> transfers) implements Response<R> {}
   }
 
   public static <R> byte[] encode(Query<R> query, Response<R> response) {

@@ -269,6 +269,7 @@ final class LeaderClient implements AutoCloseable {
     return switch (QueryResponseFormat.decode(query, content(reply))) {
       case Response.Success<R>(var result) -> result;
       case Response.Moved<R>(var next) -> throw new MovedException(next);
+      case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
       case Response.Failure<R>(var reason) -> throw new IOException(reason);
     };
   }

@@ -30,6 +30,7 @@ final class LeaderRetry {
       return switch (response) {
         case Response.Success<R>(var result) -> result;
         case Response.Moved<R>(var next) -> throw new MovedException(next);
+        case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
         // A repetition would not change it.
         case Response.Failure<R>(var reason) -> throw new IOException(reason);
       };

@@ -195,21 +195,35 @@ record ObjectTransfers(Index index) {
     };
   }
 
+  /**
+   * Removes the source of a transfer if the object has its new name. Any other transfer goes on, so
+   * that readers cannot keep a rename from succeeding.
+   */
+  void finishIfCompleted(Transfer transfer) throws IOException {
+    if (findTarget(transfer).isPresent()) {
+      finish(transfer);
+    }
+  }
+
+  private Optional<Reply.CompleteUpload.Completed> findTarget(Transfer transfer)
+      throws IOException {
+    return index.query(
+        new Query.FindCompletedUpload(transfer.bucket(), transfer.target(), transfer.upload()));
+  }
+
   /** Ends a transfer that another gateway has begun. Repeating it does no harm. */
   void finish(Transfer transfer) throws IOException {
     finish(transfer, Optional.empty());
   }
 
   private void finish(Transfer transfer, Optional<Requester> requester) throws IOException {
-    var find =
-        new Query.FindCompletedUpload(transfer.bucket(), transfer.target(), transfer.upload());
-    var completed = index.query(find);
+    var completed = findTarget(transfer);
     if (completed.isEmpty()) {
       var _ =
           index.submit(
               new Command.AbortUpload(transfer.bucket(), transfer.target(), transfer.upload()));
       // The gateway that began it may have completed the upload just before.
-      completed = index.query(find);
+      completed = findTarget(transfer);
     }
     if (completed.isPresent()) {
       copyAnnotations(transfer, completed.get());

@@ -546,9 +546,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private record OnePartition(PartitionClient index) implements ForwardingIndex {
     @Override
     public <R> R query(Query<R> query) throws IOException {
-      return QueryScope.of(query) instanceof QueryScope.All
-          ? ask(index, query)
-          : index.query(query);
+      return switch (QueryScope.of(query)) {
+        case QueryScope.All _, QueryScope.Chosen _ -> ask(index, query);
+        case QueryScope.Root _, QueryScope.At _, QueryScope.Range _ -> index.query(query);
+      };
     }
   }
 
@@ -866,6 +867,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
         return first.query(query);
       } catch (MovedException moved) {
         var _ = learn(moved.next());
+      } catch (RenamingException _) {
+        // It is asked again below, where renames are finished.
       }
     }
     return switch (QueryScope.of(query)) {
@@ -873,16 +876,33 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case QueryScope.At(var key) -> follow(partitionOf(key), query);
       case QueryScope.Range(var from, var _) -> follow(partitionOf(from), query);
       case QueryScope.All _ -> queryAll(query);
+      case QueryScope.Chosen _ ->
+          throw new IllegalArgumentException(query + ": expected by one of Index.partitions()");
     };
   }
 
   private <R> R follow(PartitionClient start, Query<R> query) throws IOException {
     for (var partition = start; ; ) {
       try {
-        return read(partition, query);
+        return readAfterRenames(partition, query);
       } catch (MovedException moved) {
         partition = learn(moved.next());
       }
+    }
+  }
+
+  /**
+   * Queries a partition, but shows no object that had its new name before this call. A client could
+   * take the rename for failed, and delete the new name.
+   */
+  private <R> R readAfterRenames(PartitionClient partition, Query<R> query) throws IOException {
+    try {
+      return read(partition, query);
+    } catch (RenamingException renaming) {
+      for (var each : renaming.transfers()) {
+        transfers.finishIfCompleted(each);
+      }
+      return ask(partition, query);
     }
   }
 
@@ -908,7 +928,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     Query.AccessState state;
     try {
       state = partitionOf(access).query(access);
-    } catch (MovedException _) {
+    } catch (MovedException | RenamingException _) {
       state = access.withObject(first.query(access.withoutObject()), this::query);
     }
     state.bucket().ifPresent(this::remember);
@@ -934,6 +954,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Response.Success<R>(var result) -> result;
       case Response.Failure<R>(var reason) -> throw new IOException(reason);
       case Response.Moved<R>(var next) -> throw new MovedException(next);
+      case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
     };
   }
 
@@ -973,10 +994,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.ListTieredBuckets list -> tieredBuckets(list);
           case Query.FindFeeds find -> feeds(find);
           case Query.ListChanges list -> ask(numbered(list.partition()), list);
-          default ->
-              throw new IOException(
-                  query.getClass().getSimpleName()
-                      + ": not possible while the index has several partitions");
+          default -> throw new IllegalArgumentException(query + ": expected for all partitions");
         };
   }
 

@@ -599,6 +599,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       return QueryResponseFormat.encode(query, new Response.Success<>(read(query, hasSettings)));
     } catch (MovedException e) {
       return QueryResponseFormat.encode(query, new Response.Moved<>(e.next()));
+    } catch (RenamingException e) {
+      return QueryResponseFormat.encode(query, new Response.Renaming<>(e.transfers()));
     } catch (IOException | RuntimeException e) {
       return QueryResponseFormat.encode(query, new Response.Failure<>(e.toString()));
     }

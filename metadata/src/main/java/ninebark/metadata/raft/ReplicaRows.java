@@ -89,6 +89,9 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
   /** The range of this partition; a new object after each change. */
   private volatile PartitionBounds bounds;
 
+  /** A rename between two partitions may be unfinished even after they were merged. */
+  private volatile boolean wasSplit;
+
   private volatile RocksRowStore store;
   private volatile boolean closed;
 
@@ -104,7 +107,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     this.folder = folder;
     this.memory = memory;
     this.store = RocksRowStore.open(folder.rows(), memory);
-    this.bounds = PartitionState.boundsOf(store.live());
+    readBounds();
   }
 
   static ReplicaRows open(IndexFolder folder, RocksMemory memory) throws IOException {
@@ -184,9 +187,14 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
       buckets.endChange();
     }
     if (changes.isChanged(Family.SYSTEM, RowKeys.PARTITION)) {
-      bounds = PartitionState.boundsOf(store.live());
+      readBounds();
     }
     return splits;
+  }
+
+  private void readBounds() {
+    wasSplit = PartitionState.wasSplit(store.live());
+    bounds = PartitionState.boundsOf(store.live());
   }
 
   PartitionBounds bounds() {
@@ -208,6 +216,9 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
       }
       while (true) {
         var range = bounds;
+        if (wasSplit) {
+          RenamingException.requireNone(query, store.live(), range);
+        }
         boolean isOnly = range.equals(PartitionBounds.ALL) && !(query instanceof Query.OfPartition);
         R result = isOnly ? evaluate(query) : evaluate(range, query);
         // After a split, the new partition may have changed what was read here.
@@ -249,9 +260,12 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
 
   /** Returns what a partition contributes to the result of a query to all. */
   static <R> Query.Share share(Rows rows, PartitionBounds range, Query<R> query) {
-    var result = new OwnRows(rows, range).evaluateShare(query);
-    return new Query.Share(
-        QueryResponseFormat.encode(query, new Response.Success<>(result)), range.next());
+    var response =
+        new OwnRows(rows, range)
+            .evaluateShare(query)
+            .<Response<R>>map(Response.Success::new)
+            .orElseGet(() -> new Response.Moved<>(range.referral()));
+    return new Query.Share(QueryResponseFormat.encode(query, response), range.next());
   }
 
   private <R> R evaluate(Query<R> query) throws IOException {
@@ -565,7 +579,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
       store.close();
       swapIn(folder);
       store = RocksRowStore.open(folder.rows(), memory);
-      bounds = PartitionState.boundsOf(store.live());
+      readBounds();
       buckets.endChange();
     } finally {
       lock.unlockWrite(stamp);

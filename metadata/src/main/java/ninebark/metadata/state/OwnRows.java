@@ -68,13 +68,20 @@ public final class OwnRows implements Rows {
                   ? found(query).flatMap(OwnRows::followed)
                   : Optional.empty();
       // The caller does not know yet that there are other partitions.
-      case QueryScope.All _ -> Optional.empty();
+      case QueryScope.All _, QueryScope.Chosen _ -> Optional.empty();
     };
   }
 
-  /** Returns this partition's share of the result of a query to all partitions. */
+  /** Returns this partition's share of the result; empty if the next partition must be asked. */
+  public <R> Optional<R> evaluateShare(Query<R> query) {
+    return switch (QueryScope.of(query)) {
+      case QueryScope.All _, QueryScope.Chosen _ -> Optional.of(contribution(query));
+      case QueryScope.Root _, QueryScope.At _, QueryScope.Range _ -> evaluate(query);
+    };
+  }
+
   @SuppressWarnings("unchecked") // The result has the type that the query declares.
-  public <R> R evaluateShare(Query<R> query) {
+  private <R> R contribution(Query<R> query) {
     return switch (query) {
       case Query.CountObjects(var bucket) -> {
         var use = BucketUse.contribution(rows, bucket);

@@ -51,6 +51,11 @@ public final class PartitionState {
     return count;
   }
 
+  /** Returns true if the index was ever split, also if it has one partition again. */
+  public static boolean wasSplit(Rows rows) {
+    return IndexState.of(rows).lastPartition() != 0;
+  }
+
   /** Returns the highest id that a bucket of the first partition ever had. */
   public static long lastBucket(Rows rows) {
     return IndexState.of(rows).lastBucket();

@@ -26,6 +26,9 @@ public sealed interface QueryScope {
   /** All partitions. */
   record All() implements QueryScope {}
 
+  /** One of {@link ninebark.metadata.Index#partitions}, which the caller chooses. */
+  record Chosen() implements QueryScope {}
+
   static QueryScope of(Query<?> query) {
     return switch (query) {
       case Query.FindBucket _,
@@ -53,6 +56,9 @@ public sealed interface QueryScope {
           Query.ReadReplicaAz _,
           Query.OfPartition _ ->
           new Root();
+      // No bucket has an origin while the index is split, so the bucket's row decides alone.
+      case Query.FindMissingKeys _ -> new Root();
+      case Query.MeasureHeader _, Query.ListGarbage _, Query.ListFeeds _ -> new Chosen();
       case Query.HeadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadVersions(var bucket, var versions) -> at(bucket, versions.getFirst().key());
@@ -86,13 +92,10 @@ public sealed interface QueryScope {
                   .map(ObjectKey::value)
                   .orElse(""));
       case Query.ListTieredBuckets _,
-          Query.FindMissingKeys _,
           Query.CountObjects _,
           Query.MeasureUse _,
           Query.MeasureAccount _,
           Query.CheckQuota _,
-          Query.MeasureHeader _,
-          Query.ListGarbage _,
           Query.CountGarbage _,
           Query.ReadLowestGcWatermark _,
           Query.CountUntrimmedPartitions _,
@@ -100,7 +103,6 @@ public sealed interface QueryScope {
           Query.ListTransfers _,
           Query.FindSharedStripes _,
           Query.ListReferences _,
-          Query.ListFeeds _,
           Query.FindFeeds _,
           Query.ListChanges _ ->
           new All();

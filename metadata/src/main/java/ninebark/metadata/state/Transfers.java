@@ -1,13 +1,18 @@
 package ninebark.metadata.state;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.PartitionBounds;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Transfer;
 import ninebark.metadata.Versioning;
@@ -22,7 +27,7 @@ import ninebark.metadata.state.GarbageQueue.PartsHead;
 import ninebark.metadata.state.PreconditionCheck.Refusal;
 
 /** Renames of objects of this partition to keys of others. */
-final class Transfers {
+public final class Transfers {
   private Transfers() {}
 
   /** Returns the transfer that must end before a command can change an object. */
@@ -41,16 +46,48 @@ final class Transfers {
     };
   }
 
+  /**
+   * Returns the transfers of this partition whose sources a query may show. Queries of annotations
+   * have none, because finishing a transfer reads them.
+   */
+  public static List<Transfer> shownBy(Query<?> query, Rows rows, PartitionBounds bounds) {
+    var found =
+        switch (query) {
+          case Query.HeadObject head -> find(rows, head.bucket(), head.key()).stream();
+          case Query.ReadObject read -> find(rows, read.bucket(), read.key()).stream();
+          case Query.ReadAccessState access when access.readsObject() ->
+              access
+                  .bucket()
+                  .flatMap(name -> new QueryEvaluator(rows).evaluate(new Query.FindBucket(name)))
+                  .flatMap(bucket -> find(rows, bucket.id(), access.object().orElseThrow().key()))
+                  .stream();
+          case Query.ListObjects list -> withPrefix(rows, list.bucket(), list.prefix());
+          case Query.ListVersions list -> withPrefix(rows, list.bucket(), list.prefix());
+          case Query.ListChangedObjects list -> withPrefix(rows, list.bucket(), list.prefix());
+          default -> Stream.<Transfer>empty();
+        };
+    // Until a split is trimmed, there are old rows of other partitions.
+    return found
+        .filter(each -> bounds.contains(new KeyPosition(each.bucket(), each.source())))
+        .toList();
+  }
+
+  private static Stream<Transfer> withPrefix(Rows rows, BucketId bucket, String prefix) {
+    return of(rows, RowKeys.objectPrefix(bucket, prefix.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private static Stream<Transfer> of(Rows rows, byte[] objects) {
+    return rows.all(Family.SYSTEM, RowKeys.transfers(objects)).stream()
+        .map(row -> RecordRow.TRANSFER.decode(row.key(), row.value()));
+  }
+
   private static Optional<Transfer> find(Rows rows, BucketId bucket, ObjectKey key) {
     var at = RowKeys.transfer(bucket, key);
     return rows.get(Family.SYSTEM, at).map(row -> RecordRow.TRANSFER.decode(at, row));
   }
 
   static List<Transfer> begunBefore(Rows rows, long millis) {
-    return rows.all(Family.SYSTEM, RowKeys.transfers(new byte[0])).stream()
-        .map(row -> RecordRow.TRANSFER.decode(row.key(), row.value()))
-        .filter(transfer -> transfer.begunMillis() < millis)
-        .toList();
+    return of(rows, new byte[0]).filter(transfer -> transfer.begunMillis() < millis).toList();
   }
 
   static Reply.BeginTransfer begin(Batch batch, Bucket bucket, Command.BeginTransfer begin) {

@@ -6,11 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.UUID;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Command;
 import ninebark.metadata.CommandFailedException;
 import ninebark.metadata.Index;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.rocks.RocksRowStore;
@@ -95,6 +101,43 @@ class FailedCommandTest {
                     ? other
                     : null);
       }
+      assertThat(group.replicas()).noneMatch(RaftIndex::hasFoundDamage);
+      assertThat(group.panics).isEmpty();
+    }
+  }
+
+  @Test
+  void a_command_that_fails_in_a_new_partition_stops_no_replica_and_no_merge() throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var index =
+            PartitionedIndex.connect(
+                group.group,
+                TestGroup.PLAINTEXT,
+                IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMinutes(5)),
+                InstantSource.system(),
+                new SimpleMeterRegistry())) {
+      group.startAll();
+      var from = new KeyPosition(LOCKED, new ObjectKey("0"));
+      for (var create : HostileCommands.buckets()) {
+        index.submit(create);
+      }
+      var second = UUID.randomUUID();
+      assertThat(index.submit(new Command.SplitPartition(from, second, group.group.replicas())))
+          .isInstanceOf(Reply.SplitPartition.Split.class);
+
+      failOnce(index);
+
+      assertThat(index.partitions())
+          .map(each -> each.query(new Query.ReadFailedCommands()).count())
+          .containsExactly(0L, 1L);
+      TestGroup.awaitPatiently(
+          "a merge",
+          () ->
+              index.submit(new Command.EndPartition(second)) instanceof Reply.EndPartition.Ended
+                  ? second
+                  : null);
+      assertThat(index.query(new Query.CountObjects(LOCKED)).objects()).isEqualTo(2);
+      group.commonHash();
       assertThat(group.replicas()).noneMatch(RaftIndex::hasFoundDamage);
       assertThat(group.panics).isEmpty();
     }

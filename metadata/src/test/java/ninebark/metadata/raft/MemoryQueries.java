@@ -31,6 +31,8 @@ public record MemoryQueries(Rows rows, Settings settings) {
       return QueryResponseFormat.encode(query, new Response.Success<>(evaluate(query)));
     } catch (MovedException moved) {
       return QueryResponseFormat.encode(query, new Response.Moved<>(moved.next()));
+    } catch (RenamingException renaming) {
+      return QueryResponseFormat.encode(query, new Response.Renaming<>(renaming.transfers()));
     }
   }
 
@@ -40,6 +42,7 @@ public record MemoryQueries(Rows rows, Settings settings) {
     if (bounds.hasEnded() && !OwnRows.isForEnded(query)) {
       throw new MovedException(Optional.empty());
     }
+    RenamingException.requireNone(query, rows, bounds);
     return switch (query) {
       case Query.MeasurePartition _ ->
           (R)

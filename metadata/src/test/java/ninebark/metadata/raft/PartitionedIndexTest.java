@@ -1,6 +1,7 @@
 package ninebark.metadata.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -49,17 +50,21 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
+import ninebark.metadata.fixture.RecordSamples;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.ChangedObjectsTest;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionMerge;
 import ninebark.metadata.state.PartitionState;
+import ninebark.metadata.state.QueryScope;
 import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Random requests to an index that is split again and again, compared with one that is never split.
@@ -1133,6 +1138,110 @@ class PartitionedIndexTest {
     }
 
     run.compareObject(run.buckets.getLast(), key);
+  }
+
+  /** Returns true if a query shows the first key. */
+  private static boolean showsFirstKey(Index index, Query<?> query) throws IOException {
+    return switch (index.query(query)) {
+      case Query.Lookup<?> object -> object.hit().isPresent();
+      case Query.AccessState state -> state.object().orElseThrow().hit().isPresent();
+      case Object page -> page.toString().contains(Run.key(0).value());
+    };
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,false", "1,false", "2,false", "3,false", "4,false", "0,true"})
+  void the_source_of_an_interrupted_rename_stays_once_it_was_read(int kind, boolean isMerged)
+      throws Exception {
+    var outcomes = new HashSet<Boolean>();
+    for (int calls = 0; calls < 9; calls++) {
+      var run = new Run(1);
+      var bucket = run.buckets.getFirst();
+      var id = bucket.id();
+      var target = Run.key(KEYS - 1);
+      run.split.submit(run.striped(id, 0, "STANDARD"));
+      var second = run.splitAt(bucket, KEYS / 2);
+      var rename =
+          new Command.RenameObject(id, target, Run.key(0), Precondition.NONE, Precondition.NONE);
+      run.callsLeft.set(calls);
+      var _ = catchIOException(() -> run.split.submit(rename));
+      run.callsLeft.set(Integer.MAX_VALUE);
+      if (isMerged) {
+        assertThat(run.split.submit(new Command.EndPartition(second)))
+            .isInstanceOf(Reply.EndPartition.Ended.class);
+      }
+      var requested = new Query.RequestedObject(Run.key(0), Query.ObjectPart.METADATA);
+      var query =
+          List.<Query<?>>of(
+                  new Query.HeadObject(id, Run.key(0)),
+                  new Query.ReadObject(id, Run.key(0)),
+                  new Query.ReadAccessState(Optional.of(bucket.name()), Optional.of(requested)),
+                  new Query.ListObjects(id, "", "", "", 9),
+                  new Query.ListVersions(id, "", "", Optional.empty(), 9))
+              .get(kind);
+
+      boolean isShown = showsFirstKey(run.gateway(), query);
+
+      assertThat(run.split.query(new Query.HeadObject(id, target)).hit().isPresent())
+          .as("the new name after %d commands", calls)
+          .isNotEqualTo(isShown);
+      run.split.finishTransfers(Long.MAX_VALUE);
+      assertThat(showsFirstKey(run.split, query)).isEqualTo(isShown);
+      outcomes.add(isShown);
+    }
+    assertThat(outcomes).hasSize(2);
+  }
+
+  @Test
+  void a_reader_of_the_source_does_not_cancel_a_rename() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var source = new Query.HeadObject(bucket.id(), Run.key(0));
+    run.split.submit(run.striped(bucket.id(), 0, "STANDARD"));
+    var first = run.first();
+    var _ = run.splitAt(bucket, KEYS / 2);
+    // The gateway that renames reads the content after it has recorded the transfer.
+    first.meanwhile.put(
+        Query.ReadObject.class,
+        () -> {
+          assertThat(run.gateway().query(source).hit()).isPresent();
+          var uploads = new Query.ListUploads(bucket.id(), "", "", "", Optional.empty(), 9);
+          assertThat(run.gateway().query(uploads).uploads()).hasSize(1);
+        });
+
+    var reply =
+        run.split.submit(
+            new Command.RenameObject(
+                bucket.id(), Run.key(KEYS - 1), Run.key(0), Precondition.NONE, Precondition.NONE));
+
+    assertThat(reply).isEqualTo(new Reply.RenameObject.Renamed());
+    assertThat(first.meanwhile).isEmpty();
+  }
+
+  @Test
+  void a_split_index_answers_every_query_for_all_partitions_or_for_one() throws Exception {
+    var run = new Run(1);
+    var _ = run.splitAt(run.buckets.getFirst(), KEYS / 2);
+    for (var sample : RecordSamples.of(Query.class)) {
+      var query = (Query<?>) sample;
+      if (query instanceof Query.ReadVersions read && read.versions().isEmpty()) {
+        continue;
+      }
+      switch (QueryScope.of(query)) {
+        case QueryScope.All _ -> assertThat(run.gateway().query(query)).isNotNull();
+        case QueryScope.Chosen _ -> {
+          for (var partition : run.gateway().partitions()) {
+            assertThat(partition.query(query)).isNotNull();
+          }
+        }
+        case QueryScope.Root _, QueryScope.At _, QueryScope.Range _ -> {
+          // One partition has the result.
+        }
+      }
+    }
+    var keys = List.of(Run.key(0), Run.key(KEYS - 1));
+    assertThat(run.gateway().query(new Query.FindMissingKeys(run.buckets.getFirst().id(), keys)))
+        .isEmpty();
   }
 
   @Test
