@@ -135,6 +135,15 @@ groups:
             The command had no effect, and its client got an error. No data is lost, but this is a bug in Ninebark.
             Run 'ninebark diagnose', and report the bug with that file.
 
+      - alert: NinebarkWorkerFails
+        expr: max by (job, worker) (ninebark_worker_failing_seconds{job=~"ninebark.*"}) > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "The background worker {{ $labels.worker }} of {{ $labels.job }} has failed for {{ $value | humanizeDuration }}"
+          description: >-
+            The worker retries by itself, but its work is not done meanwhile.
+            Run 'ninebark status', which names the reason.
+
       - alert: NinebarkIndexSnapshotLate
         expr: >-
           time() - max by (job) (ninebark_index_snapshots_newest_timestamp_seconds{job=~"ninebark.*"} > 0) > 3600

@@ -7,20 +7,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.storagenode.background.Worker;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Checks the layers of ARCHITECTURE.md: modules depend on lower layers only. */
+/**
+ * Checks the layers of ARCHITECTURE.md: modules, and the packages inside them, depend on lower
+ * layers only.
+ */
 @Tag("gate")
 class ModuleDependenciesTest {
   /** The modules of each layer, lowest first. */
@@ -78,6 +85,83 @@ class ModuleDependenciesTest {
     slices().matching("ninebark.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
+  /** The packages of each layer inside a module, lowest first; "" is the module's own package. */
+  private static final Map<String, List<String>> INNER_LAYERS =
+      Map.of(
+          "gateway",
+          List.of(
+              "http",
+              "protocol",
+              "access",
+              "client",
+              "record",
+              "events",
+              "s3",
+              "services",
+              "remote",
+              ""),
+          "metadata",
+          List.of(
+              "",
+              "lifecycle message rows",
+              "state",
+              "rocks",
+              "folder",
+              "mirror snapshot",
+              "raft",
+              "lease partition quota recovery"),
+          "deploy",
+          List.of("setup", "admin", "process", ""));
+
+  @TestFactory
+  Stream<DynamicTest> inside_a_module_a_layer_depends_on_lower_layers_only() {
+    return INNER_LAYERS.keySet().stream()
+        .map(module -> DynamicTest.dynamicTest(module, () -> checkInnerLayers(module)));
+  }
+
+  private static void checkInnerLayers(String module) {
+    var upward = new TreeSet<String>();
+    for (var user : CLASSES) {
+      if (isInModule(user.getPackageName(), module)) {
+        int layer = innerLayer(user, module);
+        user.getDirectDependenciesFromSelf().stream()
+            .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+            .filter(used -> isInModule(used.getPackageName(), module))
+            .filter(used -> innerLayer(used, module) > layer)
+            .forEach(used -> upward.add(user.getName() + " -> " + used.getName()));
+      }
+    }
+    assertThat(upward).isEmpty();
+  }
+
+  private static int innerLayer(JavaClass type, String module) {
+    var names = type.getPackageName().split("\\.", -1);
+    var name = names.length > 2 ? names[2] : "";
+    var layers = INNER_LAYERS.get(module);
+    return IntStream.range(0, layers.size())
+        .filter(layer -> List.of(layers.get(layer).split(" ", -1)).contains(name))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(type.getPackageName() + " belongs to no layer"));
+  }
+
+  /** The loops of an index replica are not listed: the status shows the replica's own state. */
+  @Test
+  void every_class_with_a_background_loop_offers_it_as_a_worker() {
+    var owners =
+        CLASSES.stream()
+            .filter(type -> !type.getPackageName().matches(".*\\.(raft|background)"))
+            .filter(type -> type.getFields().stream().anyMatch(ModuleDependenciesTest::isLoop))
+            .map(type -> type.getEnclosingClass().orElse(type));
+    assertThat(owners)
+        .hasSizeGreaterThan(20)
+        .allMatch(type -> type.isAssignableTo(Worker.Owner.class));
+  }
+
+  private static boolean isLoop(JavaField field) {
+    return field.getType().getAllInvolvedRawTypes().stream()
+        .anyMatch(type -> type.isAssignableTo(Worker.class));
+  }
+
   @Test
   void no_module_uses_libraries_reserved_for_others() {
     // The libraries that a module must not use are part of the design.
@@ -99,6 +183,33 @@ class ModuleDependenciesTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(libraries.toArray(String[]::new))
                 .check(CLASSES));
+  }
+
+  @Test
+  void in_the_gateway_only_the_http_package_uses_netty() {
+    noClasses()
+        .that()
+        .resideInAPackage("ninebark.gateway..")
+        .and()
+        .resideOutsideOfPackage("ninebark.gateway.http")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.netty..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void http_knows_nothing_of_the_index_and_the_disks() {
+    noClasses()
+        .that()
+        .resideInAPackage("ninebark.gateway.http..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "ninebark.metadata..",
+            "ninebark.storagenode",
+            "ninebark.storagenode.[placement|shard|stripe|wire]..")
+        .check(CLASSES);
   }
 
   @Test

@@ -28,6 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Loses all index replicas and recovers the index from the disks. */
 @org.junit.jupiter.api.Tag("soak")
 class RecoverIT {
+  private static final String SNAPSHOT_FAILURES = "/work/workers/index snapshots/failedCount";
   private static final int LARGE = 40 << 10;
   private static final int PART = 5 << 20;
   private static final Instant LOCKED_UNTIL = Instant.parse("2036-01-01T00:00:00Z");
@@ -61,7 +62,7 @@ class RecoverIT {
       double taken = store.metric("ninebark_index_snapshots_taken_total");
       // Only a snapshot that starts from now on is complete; a running one may not be.
       Await.await(TIMEOUT, () -> store.metric("ninebark_index_snapshots_taken_total") >= taken + 2);
-      assertThat(store.metric("ninebark_index_snapshots_failures_total")).isZero();
+      assertThat(store.json("/status").requiredAt(SNAPSHOT_FAILURES).asLong()).isZero();
       assertThat(store.stop()).isZero();
     }
     try (var store = StoreProcess.start(data, options("10 min"));
@@ -93,7 +94,7 @@ class RecoverIT {
       compare(s3);
       // Later snapshots must not reuse files of the old index.
       Await.await(TIMEOUT, () -> store.metric("ninebark_index_snapshots_taken_total") >= 1);
-      assertThat(store.metric("ninebark_index_snapshots_failures_total")).isZero();
+      assertThat(store.json("/status").requiredAt(SNAPSHOT_FAILURES).asLong()).isZero();
       assertThat(store.stop()).isZero();
     }
     assertThat(run(data, "--json").exit()).describedAs("an index that is there").isOne();

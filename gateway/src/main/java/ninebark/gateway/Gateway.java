@@ -67,10 +67,11 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.ClientTraffic;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.trace.Tracer;
 
 /** A running S3 endpoint with its optional website endpoint. Threads: safe. */
-public final class Gateway {
+public final class Gateway implements Worker.Owner {
   /** Memory for parsed bucket policies and other documents, which nearly every request needs. */
   private static final long DOCUMENT_CACHE_BYTES = 16L << 20;
 
@@ -136,9 +137,8 @@ public final class Gateway {
     keyMaintenance.start();
     keyUses =
         new BackgroundLoop(
-            "last uses of access keys",
+            "access key usage",
             KEY_USES_INTERVAL,
-            () -> {},
             () -> {
               identities.storeKeyUses();
               return KEY_USES_INTERVAL;
@@ -448,6 +448,12 @@ public final class Gateway {
   /** Returns the address of the website listener, if there is one. */
   public Optional<InetSocketAddress> websiteAddress() {
     return website.map(HttpServer::address);
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(
+        () -> List.of(keyMaintenance, keyUses), feeds, inventories, logDelivery);
   }
 
   /** Stops accepting requests, waits for current ones until the grace period ends, then stops. */

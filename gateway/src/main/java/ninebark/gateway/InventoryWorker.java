@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.access.principal.Principal;
@@ -31,6 +32,7 @@ import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * that is, and its metadata whether the configuration was changed since then, so nothing else is
  * remembered. Threads: safe.
  */
-final class InventoryWorker implements AutoCloseable {
+final class InventoryWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(InventoryWorker.class);
   private static final Duration INTERVAL = Duration.ofMinutes(10);
   private static final int PAGE = 1_000;
@@ -63,9 +65,8 @@ final class InventoryWorker implements AutoCloseable {
     this.clock = clock;
     loop =
         new BackgroundLoop(
-            "inventories of buckets",
+            "inventories",
             INTERVAL,
-            () -> {},
             () -> {
               if (isActive.getAsBoolean()) {
                 writeDue();
@@ -200,6 +201,11 @@ final class InventoryWorker implements AutoCloseable {
       ByteSource body = () -> ByteBuffer.wrap(piece, 0, Math.max(0, in.read(piece)));
       writes.put(service, target, key, headers, body, Files.size(file), now);
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

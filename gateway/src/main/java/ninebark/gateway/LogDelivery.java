@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Exception;
@@ -20,6 +21,7 @@ import ninebark.gateway.record.RefusedDeliveries;
 import ninebark.gateway.s3.operation.BucketLogging;
 import ninebark.metadata.Bucket;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Stores the server access logs of buckets in their target buckets, by requests like those of
  * clients. What the target refuses is lost, as at S3. Threads: safe.
  */
-final class LogDelivery implements AutoCloseable {
+final class LogDelivery implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogDelivery.class);
 
   /** Time between two searches for long logs. */
@@ -63,9 +65,8 @@ final class LogDelivery implements AutoCloseable {
     this.clock = clock;
     loop =
         new BackgroundLoop(
-            "delivery of access logs",
+            "access log delivery",
             INTERVAL,
-            () -> {},
             () -> {
               deliver(delay);
               return INTERVAL;
@@ -138,6 +139,11 @@ final class LogDelivery implements AutoCloseable {
         }
         + "-"
         + RequestIds.next();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Stores all logs. */

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.Garbage;
 import ninebark.metadata.GarbageId;
@@ -19,6 +20,8 @@ import ninebark.metadata.Query;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.WorkerRounds;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: one of its own, made by {@link #start}; the passes may also be called directly, by
  * one thread at a time.
  */
-public final class GarbageCollector implements AutoCloseable {
+public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   /** The most garbage rows whose stripes are deleted before one command forgets the rows. */
   private static final int BATCH_COUNT = 500;
 
@@ -98,8 +101,14 @@ public final class GarbageCollector implements AutoCloseable {
   private final GarbageCollectionConfig config;
   private final LongConsumer gcWatermarkRaised;
   private final Counter garbageStripes;
-  private final Counter failures;
   private final BackgroundLoop loop;
+  private final List<Pass> passes =
+      List.of(
+          new Pass("unfinished renames", this::finishTransfers),
+          new Pass("garbage collection", this::eraseGarbage),
+          new Pass("garbage collection", this::deleteCompletedUploads),
+          new Pass("GC watermark", this::raiseGcWatermark));
+  private final Pass earlyPass = new Pass("garbage collection", this::eraseEarly);
 
   /** Time at which all passes are due again. */
   private long dueNanos = System.nanoTime();
@@ -131,12 +140,7 @@ public final class GarbageCollector implements AutoCloseable {
         Counter.builder("ninebark.gc.garbage.stripes")
             .description("Stripes erased after their grace time")
             .register(meters);
-    failures =
-        Counter.builder("ninebark.gc.failures")
-            .description("Passes of the garbage collection that failed; the next one continues")
-            .register(meters);
-    loop =
-        new BackgroundLoop("garbage-collection", interval(), failures::increment, this::runPasses);
+    loop = new BackgroundLoop("garbage collection", interval(), this::runPasses);
   }
 
   /**
@@ -151,43 +155,41 @@ public final class GarbageCollector implements AutoCloseable {
     return SPACE_INTERVAL.compareTo(config.interval()) < 0 ? SPACE_INTERVAL : config.interval();
   }
 
-  private Duration runPasses() {
+  private Duration runPasses() throws InterruptedException {
     if (isBackgroundLeader.getAsBoolean()) {
       if (System.nanoTime() - dueNanos >= 0) {
-        run("unfinished renames", this::finishTransfers);
-        run("garbage", this::eraseGarbage);
-        run("completed uploads", this::deleteCompletedUploads);
-        run("GC watermark", this::raiseGcWatermark);
+        for (var pass : passes) {
+          pass.attempt();
+        }
         dueNanos = System.nanoTime() + config.interval().toNanos();
       }
-      run("early garbage", this::eraseEarly);
+      earlyPass.attempt();
     }
     return interval();
   }
 
-  /** A pass that may fail because a disk or the index is offline; the next one continues. */
-  private interface Pass {
+  private interface Erasure {
+    /** Returns the number of erased stripes. */
     long run() throws IOException;
   }
 
-  private void run(String name, Pass pass) {
-    if (Thread.currentThread().isInterrupted()) {
-      return;
+  /** A part of the work. If it fails, because a disk or the index is offline, the others run. */
+  private record Pass(WorkerRounds rounds, Erasure erasure) {
+    Pass(String name, Erasure erasure) {
+      this(new WorkerRounds(name, () -> Thread.currentThread().isInterrupted()), erasure);
     }
-    try {
-      long count = pass.run();
+
+    void attempt() throws InterruptedException {
+      if (!Thread.currentThread().isInterrupted()) {
+        var _ = rounds.attempt(this::erase);
+      }
+    }
+
+    private void erase() throws IOException {
+      long count = erasure.run();
       if (count > 0) {
         LOG.info("garbage collection: erased {} stripes", count);
       }
-    } catch (IOException failure) {
-      if (!Thread.currentThread().isInterrupted()) {
-        failures.increment();
-        LOG.warn(
-            "garbage collection: {} failed, the next pass continues: {}", name, failure.toString());
-      }
-    } catch (RuntimeException unexpected) {
-      failures.increment();
-      LOG.error("garbage collection: {}: internal error", name, unexpected);
     }
   }
 
@@ -317,6 +319,11 @@ public final class GarbageCollector implements AutoCloseable {
     // Another process may have raised it further.
     gcWatermarkRaised.accept(index.query(new Query.ReadGcWatermark()));
     return 0;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Stream.concat(passes.stream(), Stream.of(earlyPass)).<Worker>map(Pass::rounds).toList();
   }
 
   /** Stops after the current batch. */

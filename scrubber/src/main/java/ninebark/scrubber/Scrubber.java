@@ -36,6 +36,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DiskFiles;
 
 /**
@@ -53,7 +54,7 @@ public record Scrubber(
     MissingShardReports missingShards,
     FailureMonitor failureMonitor,
     ClientLoad load)
-    implements DamageListener, AutoCloseable {
+    implements Worker.Owner, DamageListener, AutoCloseable {
   /**
    * Loads the state that the journal kept; nothing runs before {@link #start}.
    *
@@ -198,6 +199,11 @@ public record Scrubber(
   /** Returns true if clients were busy a moment ago; other background work yields to them too. */
   public boolean clientsAreBusy() {
     return load.isBusy();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(repair, scrub, check, verifier, missingShards, failureMonitor);
   }
 
   @Override

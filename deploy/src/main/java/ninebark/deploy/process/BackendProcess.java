@@ -52,11 +52,11 @@ public final class BackendProcess implements AutoCloseable {
   private static final Duration ROOT_KEY_INTERVAL = Duration.ofMinutes(1);
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}");
 
-  private final OpenResources resources = new OpenResources();
   private final NinebarkConfig config;
   private final Map<String, String> environment;
   private final PrometheusMeterRegistry meters =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final OpenResources resources = new OpenResources();
   private final ClusterIdentity membership;
   private final Optional<StorageServer> storage;
   private final Optional<SelfRepairingIndex> index;
@@ -100,6 +100,7 @@ public final class BackendProcess implements AutoCloseable {
           roles.contains(ProcessRole.INDEX)
               ? Optional.of(replica(data, memory, panic))
               : Optional.empty();
+      resources.workers().bind(meters);
       admin =
           AdminServer.start(
               config.admin(),
@@ -161,9 +162,8 @@ public final class BackendProcess implements AutoCloseable {
   private static BackgroundLoop rootKeyUpdates(SelfRepairingIndex replica, RootKeys rootKeys) {
     var updates = new RootKeyUpdates(replica, rootKeys);
     return new BackgroundLoop(
-        "reading new versions of the root key",
+        "root key updates",
         ROOT_KEY_INTERVAL,
-        () -> {},
         () -> {
           updates.read();
           return ROOT_KEY_INTERVAL;

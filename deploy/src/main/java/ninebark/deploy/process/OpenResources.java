@@ -3,17 +3,36 @@ package ninebark.deploy.process;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.Workers;
 import ninebark.storagenode.file.StalledDevices;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Open resources of a process, which are closed in reverse order. */
+/** Open resources of a process, which are closed in reverse order, and their workers. */
 public final class OpenResources implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenResources.class);
 
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final Workers workers = new Workers();
+
+  /** Returns the workers of all parts. */
+  Workers workers() {
+    return workers;
+  }
+
+  /** Adds the workers of a part, if it has any. */
+  void addWorkers(Object part) {
+    if (part instanceof Worker.Owner owner) {
+      workers.add(owner);
+    } else if (part instanceof Worker worker) {
+      workers.add(() -> List.of(worker));
+    }
+  }
 
   public <T extends AutoCloseable> T add(T part) {
+    addWorkers(part);
     open.push(part);
     return part;
   }
@@ -23,6 +42,7 @@ public final class OpenResources implements AutoCloseable {
    * does not respond, the part is closed when it does, and the others do not wait.
    */
   public <T extends AutoCloseable> T add(T part, Path index) {
+    addWorkers(part);
     open.push(() -> close(part, index));
     return part;
   }

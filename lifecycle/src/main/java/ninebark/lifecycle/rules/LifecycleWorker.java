@@ -28,6 +28,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: one of its own, started by {@link #start}. {@link #runOnce} may also be called
  * directly, by one thread at a time; {@link #status} by any thread.
  */
-public final class LifecycleWorker implements AutoCloseable {
+public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LifecycleWorker.class);
 
   /** Logs one line per action. */
@@ -93,8 +94,7 @@ public final class LifecycleWorker implements AutoCloseable {
     Gauge.builder("ninebark.lifecycle.overdue.seconds", this, LifecycleWorker::overdueSeconds)
         .description("Age of the oldest lifecycle action that may be due")
         .register(meters);
-    loop =
-        new BackgroundLoop("lifecycle", config.interval(), failures::increment, this::runIfLeader);
+    loop = new BackgroundLoop("lifecycle", config.interval(), this::runIfLeader);
   }
 
   /**
@@ -418,6 +418,11 @@ public final class LifecycleWorker implements AutoCloseable {
   /** Returns the age of the oldest action that may be due. */
   public Duration overdue() {
     return Duration.ofMillis((long) (overdueSeconds() * 1000));
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Stops after the current page. */

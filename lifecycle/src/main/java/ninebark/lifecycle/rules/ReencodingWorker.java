@@ -24,6 +24,7 @@ import ninebark.metadata.Reencoding.Stage;
 import ninebark.metadata.Reply;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: one of its own, started by {@link #start}. {@link #runOnce} may also be called
  * directly, by one thread at a time; the other methods by any thread.
  */
-public final class ReencodingWorker implements AutoCloseable {
+public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReencodingWorker.class);
 
   /** Interval for finding re-encodings that were started through another gateway. */
@@ -70,11 +71,9 @@ public final class ReencodingWorker implements AutoCloseable {
             .register(meters);
     failures =
         Counter.builder("ninebark.reencoding.failures")
-            .description("Versions that could not be re-encoded, and passes that failed")
+            .description("Versions that could not be re-encoded")
             .register(meters);
-    loop =
-        new BackgroundLoop(
-            "re-encoding", config.interval(), failures::increment, this::runIfLeader);
+    loop = new BackgroundLoop("re-encoding", config.interval(), this::runIfLeader);
   }
 
   /**
@@ -281,6 +280,11 @@ public final class ReencodingWorker implements AutoCloseable {
         request.key(),
         request.target().version().text(),
         cause);
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Stops after the current page. */

@@ -24,6 +24,7 @@ import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.TieringConfig;
 import ninebark.storagenode.FairShares;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 
 /**
  * Collects the reads of INTELLIGENT_TIERING versions through this gateway and records them in the
@@ -34,7 +35,7 @@ import ninebark.storagenode.background.BackgroundLoop;
  *
  * <p>Threads: safe; one of its own writes to the index. Closing it writes the rest.
  */
-public final class AccessRecorder implements AutoCloseable {
+public final class AccessRecorder implements Worker.Owner, AutoCloseable {
   /**
    * The most versions of one account whose accesses a gateway remembers until the index has them.
    */
@@ -75,7 +76,7 @@ public final class AccessRecorder implements AutoCloseable {
     Gauge.builder("ninebark.tiering.accesses.pending", pending, Map::size)
         .description("Versions whose reads are not yet recorded in the index")
         .register(meters);
-    loop = new BackgroundLoop("access-recorder", hour, () -> {}, this::flushHourly);
+    loop = new BackgroundLoop("access times", hour, this::flushHourly);
   }
 
   public void start() {
@@ -135,6 +136,11 @@ public final class AccessRecorder implements AutoCloseable {
       }
       batch.clear();
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 import ninebark.metadata.Command;
@@ -11,6 +12,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one of its own; {@link #isHeld} is safe for any.
  */
-public final class BackgroundLeader implements AutoCloseable {
+public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundLeader.class);
 
   /** After this time without a renewal another gateway takes over. */
@@ -56,7 +58,7 @@ public final class BackgroundLeader implements AutoCloseable {
             "1 if this process does the background work: scrub, repair, garbage collection and"
                 + " lifecycle rules")
         .register(meters);
-    loop = new BackgroundLoop("background-leader", renewalInterval(), () -> {}, this::runOnce);
+    loop = new BackgroundLoop("background lease", renewalInterval(), this::runOnce);
   }
 
   /** Starts to request the lease. The receiver gets the current GC watermark repeatedly. */
@@ -105,6 +107,11 @@ public final class BackgroundLeader implements AutoCloseable {
         }
       }
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Releases the lease, so that another process need not wait for its end. */

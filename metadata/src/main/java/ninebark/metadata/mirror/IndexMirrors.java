@@ -39,6 +39,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
@@ -64,7 +65,7 @@ import org.slf4j.event.Level;
  * <p>Threads: Ratis adds entries, one at a time; one of its own maintains the mirrors. Invariant:
  * every mirror of the newest set has all applied entries.
  */
-public final class IndexMirrors implements AutoCloseable {
+public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexMirrors.class);
   private static final int MIRROR_COUNT = 2;
   private static final String FOLDER = "index-mirror";
@@ -144,7 +145,7 @@ public final class IndexMirrors implements AutoCloseable {
   /** Index of the last entry that was added to the mirrors. */
   private long last;
 
-  private Optional<BackgroundLoop> loop = Optional.empty();
+  private volatile Optional<BackgroundLoop> loop = Optional.empty();
   private Optional<Thread> homeCheck = Optional.empty();
 
   private IndexMirrors(Path home, List<DiskLocation> disks, RocksMemory memory) {
@@ -528,10 +529,7 @@ public final class IndexMirrors implements AutoCloseable {
     }
     publishSet();
     Folders.delete(checkpoints());
-    loop =
-        Optional.of(
-            new BackgroundLoop(
-                "mirrors of the index", POLL_INTERVAL, () -> {}, () -> maintain(rows)));
+    loop = Optional.of(new BackgroundLoop("index mirrors", POLL_INTERVAL, () -> maintain(rows)));
     homeCheck =
         Optional.of(
             Thread.ofPlatform()
@@ -887,6 +885,11 @@ public final class IndexMirrors implements AutoCloseable {
   public void abandon() {
     abandoned = true;
     end();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.copyOf(loop.stream().toList());
   }
 
   /** Stops to maintain the mirrors, before the disks are closed. They still receive entries. */

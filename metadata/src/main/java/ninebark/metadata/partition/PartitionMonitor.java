@@ -14,6 +14,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.metrics.GaugeTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Measures the partitions of the index every half minute, for metrics and status, and lets those
  * that need it be split. The background leader also balances them.
  */
-public final class PartitionMonitor implements AutoCloseable {
+public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
@@ -65,7 +66,7 @@ public final class PartitionMonitor implements AutoCloseable {
             MultiGauge.builder("ninebark.index.partition.load")
                 .description("Requests to a partition of the index in a second"),
             meters);
-    loop = new BackgroundLoop("partition monitor", INTERVAL, () -> {}, this::refresh);
+    loop = new BackgroundLoop("partition control", INTERVAL, this::refresh);
   }
 
   public static PartitionMonitor start(
@@ -109,6 +110,11 @@ public final class PartitionMonitor implements AutoCloseable {
   /** Returns the last measurement. */
   public List<PartitionList.Row> newest() {
     return newest;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -15,10 +15,11 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.metrics.GaugeTable;
 
 /** Measures the use of all quotas every half minute, for metrics and status. Threads: safe. */
-public final class QuotaMonitor implements AutoCloseable {
+public final class QuotaMonitor implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   private final Index index;
@@ -39,7 +40,6 @@ public final class QuotaMonitor implements AutoCloseable {
         new BackgroundLoop(
             "quota monitor",
             INTERVAL,
-            () -> {},
             () -> {
               refresh();
               return INTERVAL;
@@ -83,6 +83,11 @@ public final class QuotaMonitor implements AutoCloseable {
       }
     }
     return List.copyOf(found);
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -32,7 +32,7 @@ final class DivergenceCheck implements AutoCloseable {
   DivergenceCheck(RaftIndex index, ReplicaRows rows) {
     this.index = index;
     this.rows = rows;
-    loop = new BackgroundLoop("index divergence check", INTERVAL, () -> {}, this::run);
+    loop = new BackgroundLoop("index divergence check", INTERVAL, this::run);
   }
 
   void start() {

@@ -65,7 +65,7 @@ final class FeatureLevelGate implements AutoCloseable {
     this.index = index;
     this.members = members;
     this.features = features;
-    loop = new BackgroundLoop("feature-level", POLL_INTERVAL, () -> {}, this::run);
+    loop = new BackgroundLoop("feature-level", POLL_INTERVAL, this::run);
   }
 
   void start() {

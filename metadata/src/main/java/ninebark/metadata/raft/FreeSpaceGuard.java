@@ -76,8 +76,7 @@ final class FreeSpaceGuard implements AutoCloseable {
     this.device =
         folder.isPresent() ? Optional.of(Folders.fileSystem(folder.get())) : Optional.empty();
     this.members = members;
-    loop =
-        new BackgroundLoop("free space of the index's replicas", MAX_INTERVAL, () -> {}, this::run);
+    loop = new BackgroundLoop("free space of the index's replicas", MAX_INTERVAL, this::run);
   }
 
   void start() {

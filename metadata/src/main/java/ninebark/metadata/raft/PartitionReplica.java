@@ -81,7 +81,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     this.path = folders.of(group);
     this.folders = folders;
     this.server = server;
-    loop = new BackgroundLoop("index replica in " + path, RETRY_INTERVAL, () -> {}, this::run);
+    loop = new BackgroundLoop("index replica in " + path, RETRY_INTERVAL, this::run);
   }
 
   /** Starts the replica in a folder. A damaged one starts when the others can repair it. */

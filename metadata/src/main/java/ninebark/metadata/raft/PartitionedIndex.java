@@ -78,7 +78,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private final ReentrantLock merging = new ReentrantLock();
 
   private final BackgroundLoop refreshLoop =
-      new BackgroundLoop("partition map", REFRESH_INTERVAL, () -> {}, this::refresh);
+      new BackgroundLoop("partition map", REFRESH_INTERVAL, this::refresh);
 
   /** Newest state of each bucket that this process has seen, while there are several partitions. */
   private final Map<BucketId, Bucket> buckets = new ConcurrentHashMap<>();

@@ -84,7 +84,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
   private final Observer observer;
   private final Map<UUID, PartitionReplica> replicas = new ConcurrentHashMap<>();
   private final BackgroundLoop trimLoop =
-      new BackgroundLoop("partition-trim", RETRY_INTERVAL, () -> {}, this::trim);
+      new BackgroundLoop("partition-trim", RETRY_INTERVAL, this::trim);
 
   /** The range of each partition when it had no rows of others left. */
   private final Map<UUID, PartitionBounds> trimmed = new HashMap<>();

@@ -94,8 +94,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     this.panic = panic;
     replica = openReplica(opening);
     state = ReplicaResync.isPending(opening.path) ? State.EMPTIED : State.HEALTHY;
-    repairLoop =
-        new BackgroundLoop("re-sync of the index replica", POLL_INTERVAL, () -> {}, this::run);
+    repairLoop = new BackgroundLoop("re-sync of the index replica", POLL_INTERVAL, this::run);
   }
 
   /**

@@ -39,6 +39,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * by one thread at a time. Invariant: a manifest is stored after all files that it references, and
  * deleted before them.
  */
-public final class IndexSnapshots implements AutoCloseable {
+public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexSnapshots.class);
   private static final int BUFFER_BYTES = 1 << 20;
 
@@ -95,7 +96,6 @@ public final class IndexSnapshots implements AutoCloseable {
   private final SnapshotConfig config;
   private final InstantSource clock;
   private final Counter taken;
-  private final Counter failures;
   private final Counter bytesStored;
   private final BackgroundLoop loop;
   private boolean isNewestKnown;
@@ -152,10 +152,6 @@ public final class IndexSnapshots implements AutoCloseable {
         Counter.builder("ninebark.index.snapshots.taken")
             .description("Snapshots of the index stored on the disks")
             .register(meters);
-    failures =
-        Counter.builder("ninebark.index.snapshots.failures")
-            .description("Snapshots of the index that could not be stored")
-            .register(meters);
     bytesStored =
         Counter.builder("ninebark.index.snapshots.bytes")
             .description(
@@ -167,9 +163,7 @@ public final class IndexSnapshots implements AutoCloseable {
                 + " none. If the index is lost, small objects that are newer are lost")
         .baseUnit("seconds")
         .register(meters);
-    loop =
-        new BackgroundLoop(
-            "storing index snapshots", pollInterval(), failures::increment, this::run);
+    loop = new BackgroundLoop("index snapshots", pollInterval(), this::run);
   }
 
   private Duration pollInterval() {
@@ -497,6 +491,11 @@ public final class IndexSnapshots implements AutoCloseable {
         }
       }
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Interrupts a running snapshot; the garbage collection erases its stripes. */

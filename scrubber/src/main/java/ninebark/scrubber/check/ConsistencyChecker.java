@@ -34,6 +34,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own; the public methods are safe for any.
  */
-public final class ConsistencyChecker implements AutoCloseable {
+public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsistencyChecker.class);
 
   /** Number of references or shards that are compared at once. */
@@ -173,7 +174,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     isRequested = memory.check().isPresent();
     reachable = reachable();
     metrics = new CheckMetrics(this, meters);
-    loop = new BackgroundLoop("consistency-check", POLL_INTERVAL, () -> {}, this::runOnce);
+    loop = new BackgroundLoop("consistency check", POLL_INTERVAL, this::runOnce);
   }
 
   public void start() {
@@ -371,6 +372,11 @@ public final class ConsistencyChecker implements AutoCloseable {
     } catch (IOException failure) {
       LOG.warn("the progress of the consistency check was not saved: {}", failure.toString());
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(() -> List.of(loop), parity);
   }
 
   /** Stops and saves the progress. */

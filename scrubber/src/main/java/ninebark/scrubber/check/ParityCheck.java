@@ -30,6 +30,7 @@ import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own.
  */
-final class ParityCheck implements AutoCloseable {
+final class ParityCheck implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ParityCheck.class);
   private static final Duration INTERVAL = Duration.ofDays(1);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -105,7 +106,7 @@ final class ParityCheck implements AutoCloseable {
     wrong = counter(meters, "wrong.shards", "Shards that contradict all others of their stripe");
     undecided =
         counter(meters, "undecided.stripes", "Stripes whose shards contradict each other equally");
-    loop = new BackgroundLoop("parity-check", POLL_INTERVAL, () -> {}, this::runOnce);
+    loop = new BackgroundLoop("parity check", POLL_INTERVAL, this::runOnce);
   }
 
   private static Counter counter(MeterRegistry meters, String name, String description) {
@@ -256,6 +257,11 @@ final class ParityCheck implements AutoCloseable {
       undecided.increment();
       LOG.error("stripe {}: its shards contradict each other, the wrong one is unknown", stripe);
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

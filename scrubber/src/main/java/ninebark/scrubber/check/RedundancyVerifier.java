@@ -30,6 +30,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
 import org.slf4j.Logger;
@@ -51,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: some virtual threads of its own, each with one group. A group has few positions to
  * repair, so several groups are needed to use all disks.
  */
-public final class RedundancyVerifier implements AutoCloseable {
+public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RedundancyVerifier.class);
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -133,7 +134,8 @@ public final class RedundancyVerifier implements AutoCloseable {
     this.clock = clock;
     lookup = new ShardLookup(map, disks);
     loops =
-        Stream.generate(() -> new BackgroundLoop("verification", INTERVAL, () -> {}, this::runOnce))
+        Stream.generate(
+                () -> new BackgroundLoop("redundancy verification", INTERVAL, this::runOnce))
             .limit(GROUPS_AT_ONCE)
             .toList();
   }
@@ -359,6 +361,11 @@ public final class RedundancyVerifier implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.copyOf(loops);
   }
 
   @Override

@@ -24,6 +24,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own; the public methods are safe for any.
  */
-public final class FailureMonitor implements AutoCloseable {
+public final class FailureMonitor implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FailureMonitor.class);
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
@@ -54,9 +55,8 @@ public final class FailureMonitor implements AutoCloseable {
   private final Supplier<Readings> readings;
   private final BackgroundLoop loop =
       new BackgroundLoop(
-          "watch",
+          "failure statistics",
           INTERVAL,
-          () -> {},
           () -> {
             update();
             return INTERVAL;
@@ -188,6 +188,11 @@ public final class FailureMonitor implements AutoCloseable {
                 last.repairs.repairMillis() - previous.repairs.repairMillis()));
     records.add(new JournalRecord.Statistics(failureStatistics));
     return records;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Relocation.Result;
@@ -36,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own.
  */
-public final class DiskFailover implements AutoCloseable {
+public final class DiskFailover implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskFailover.class);
 
   /** Delay after the start, in which the process connects to all nodes. */
@@ -86,7 +88,7 @@ public final class DiskFailover implements AutoCloseable {
     this.disksReturned = disksReturned;
     this.losses = losses;
     this.pollInterval = pollInterval;
-    loop = new BackgroundLoop("cluster map watcher", pollInterval, () -> {}, this::runOnce);
+    loop = new BackgroundLoop("disk failover", pollInterval, this::runOnce);
   }
 
   public void start() {
@@ -233,6 +235,11 @@ public final class DiskFailover implements AutoCloseable {
       case Result.Refused(var refusal) ->
           LOG.debug("cluster map unchanged, although {}: {}", reason, refusal);
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -30,6 +30,7 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup.ShardMove;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.Relocation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own; the status is safe to read from any.
  */
-public final class Rebalancer implements AutoCloseable {
+public final class Rebalancer implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Rebalancer.class);
 
   /**
@@ -94,7 +95,7 @@ public final class Rebalancer implements AutoCloseable {
     Gauge.builder("ninebark.rebalance.groups", map, live -> live.get().movingCount())
         .description("Placement groups that are being moved")
         .register(meters);
-    loop = new BackgroundLoop("rebalancer", config.internal().pollInterval(), () -> {}, this::run);
+    loop = new BackgroundLoop("rebalancing", config.internal().pollInterval(), this::run);
   }
 
   public void start() {
@@ -235,6 +236,11 @@ public final class Rebalancer implements AutoCloseable {
         yield false;
       }
     };
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Stops; moves continue after the next start. */

@@ -39,6 +39,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.StripeBalancing;
 import org.slf4j.Logger;
@@ -57,7 +58,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own, with helpers; the totals are safe to read from any.
  */
-public final class StripeRebalancer implements AutoCloseable {
+public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StripeRebalancer.class);
 
   /** Number of references that are read from the index at once. */
@@ -94,7 +95,6 @@ public final class StripeRebalancer implements AutoCloseable {
   private final RebalanceConfig config;
   private final Counter stripes;
   private final Counter bytes;
-  private final Counter failures;
   private final BackgroundLoop loop;
 
   /** Number of stripes that the last complete pass moved, the highest number if there was none. */
@@ -131,12 +131,7 @@ public final class StripeRebalancer implements AutoCloseable {
         Counter.builder("ninebark.rebalance.stripe.bytes")
             .description("Bytes of stripes that were moved to disks that held less")
             .register(meters);
-    failures =
-        Counter.builder("ninebark.rebalance.failures")
-            .description(
-                "Passes of rebalancing that stopped because a disk or the index did not respond")
-            .register(meters);
-    loop = new BackgroundLoop("stripe-rebalancer", REST, failures::increment, this::runOnce);
+    loop = new BackgroundLoop("stripe rebalancing", REST, this::runOnce);
   }
 
   public void start() {
@@ -186,6 +181,11 @@ public final class StripeRebalancer implements AutoCloseable {
 
   private boolean takesWrites(DiskId id) {
     return disks.apply(id).filter(disk -> disk.state() == DiskState.UP).isPresent();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   /** Stops; a stripe whose move has not ended stays where it is. */

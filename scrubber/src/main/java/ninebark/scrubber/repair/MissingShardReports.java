@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
@@ -18,6 +19,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
 
@@ -28,7 +30,7 @@ import ninebark.storagenode.placement.Verification;
  * <p>Threads: safe for any number. The lock is held during a change of the cluster map, because
  * writers that wait for the lock also wait for that change.
  */
-public final class MissingShardReports implements AutoCloseable {
+public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   /** Time after the last report of a gap after which no process has it to repair any more. */
   public static final Duration EXPIRY = Duration.ofSeconds(10);
 
@@ -68,9 +70,8 @@ public final class MissingShardReports implements AutoCloseable {
     this.nanos = nanos;
     loop =
         new BackgroundLoop(
-            "reports of missing shards",
+            "missing shard reports",
             INTERVAL,
-            () -> {},
             () -> {
               renew();
               return INTERVAL;
@@ -132,6 +133,11 @@ public final class MissingShardReports implements AutoCloseable {
     return Verification.reportGaps(current, due)
         .<Relocation.Result>map(Relocation.Result.Planned::new)
         .orElseGet(() -> new Relocation.Result.Refused("the cluster map has no such groups"));
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

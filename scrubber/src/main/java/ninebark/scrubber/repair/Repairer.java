@@ -33,6 +33,8 @@ import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.WorkerRounds;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * takes milliseconds, and would block the few carrier threads that requests need. The lock guards
  * the schedule and is never held during I/O.
  */
-public final class Repairer implements RepairRequests, AutoCloseable {
+public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
 
   /** Time that closing waits for running repairs. */
@@ -97,6 +99,7 @@ public final class Repairer implements RepairRequests, AutoCloseable {
   private final StripeRepair repair;
   private final RepairMetrics metrics;
   private final Thread worker;
+  private final WorkerRounds rounds = new WorkerRounds("repair", () -> false);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -268,45 +271,51 @@ public final class Repairer implements RepairRequests, AutoCloseable {
 
   private void run() {
     try {
-      while (true) {
-        boolean waits = awaitsCodec();
-        List<PlannedRepair> plans;
-        List<JournalRecord> changes;
-        lock.lockInterruptibly();
-        try {
-          if (closing) {
-            return;
-          }
-          var now = now();
-          for (var stuck : schedule.giveUpStuck(cluster, now)) {
-            metrics.stuck.increment();
-            LOG.warn(
-                "the repair of stripe {} takes too long, waiting for disks {}; it is restarted"
-                    + " without them",
-                stuck.loss().stripe(),
-                stuck.waitingFor());
-          }
-          if (waits) {
-            schedule.observe(cluster, now);
-            plans = List.of();
-          } else {
-            plans = schedule.begin(cluster, now);
-          }
-          changes = now.nanos() - nextWriteNanos >= 0 ? schedule.takeChanges() : List.of();
-        } finally {
-          lock.unlock();
+      while (!locked(() -> closing)) {
+        if (!rounds.attempt(this::runOnce)) {
+          TimeUnit.SECONDS.sleep(1);
         }
-        plans.forEach(this::launch);
-        if (!changes.isEmpty()) {
-          write(changes);
-          nextWriteNanos = System.nanoTime() + JOURNAL_INTERVAL.toNanos();
-        }
-        logProgress();
-        pause(waits ? CODEC_POLL_INTERVAL : Duration.ofNanos(Long.MAX_VALUE));
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void runOnce() throws InterruptedException {
+    boolean waits = awaitsCodec();
+    List<PlannedRepair> plans;
+    List<JournalRecord> changes;
+    lock.lockInterruptibly();
+    try {
+      if (closing) {
+        return;
+      }
+      var now = now();
+      for (var stuck : schedule.giveUpStuck(cluster, now)) {
+        metrics.stuck.increment();
+        LOG.warn(
+            "the repair of stripe {} takes too long, waiting for disks {}; it is restarted"
+                + " without them",
+            stuck.loss().stripe(),
+            stuck.waitingFor());
+      }
+      if (waits) {
+        schedule.observe(cluster, now);
+        plans = List.of();
+      } else {
+        plans = schedule.begin(cluster, now);
+      }
+      changes = now.nanos() - nextWriteNanos >= 0 ? schedule.takeChanges() : List.of();
+    } finally {
+      lock.unlock();
+    }
+    plans.forEach(this::launch);
+    if (!changes.isEmpty()) {
+      write(changes);
+      nextWriteNanos = System.nanoTime() + JOURNAL_INTERVAL.toNanos();
+    }
+    logProgress();
+    pause(waits ? CODEC_POLL_INTERVAL : Duration.ofNanos(Long.MAX_VALUE));
   }
 
   /** Logs the finished repairs when none is running, and at intervals. */
@@ -438,6 +447,11 @@ public final class Repairer implements RepairRequests, AutoCloseable {
                 });
       }
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(rounds);
   }
 
   /** Stops running repairs; their stripes stay in the journal. */

@@ -1,12 +1,12 @@
 package ninebark.scrubber.scrub;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -23,6 +23,8 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.WorkerRounds;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one of its own runs {@link #run}; any may read the progress.
  */
-final class DiskScrub {
+final class DiskScrub implements Worker.Owner {
   private static final Logger LOG = LoggerFactory.getLogger(DiskScrub.class);
 
   /** Number of shards that are listed at once. */
@@ -58,6 +60,7 @@ final class DiskScrub {
   private final ScrubRate rate;
   private final BooleanSupplier clientsAreBusy;
   private final ScrubControl control;
+  private final WorkerRounds rounds;
   private final RepairRequests repairs;
   private final InstantSource clock;
   private final ScrubMetrics.OfDisk metrics;
@@ -99,6 +102,7 @@ final class DiskScrub {
     this.rate = rate;
     this.clientsAreBusy = clientsAreBusy;
     this.control = control;
+    rounds = new WorkerRounds("scrub", control::isClosed);
     this.repairs = repairs;
     this.clock = clock;
     this.metrics = metrics;
@@ -138,11 +142,11 @@ final class DiskScrub {
           control.await(RETRY_INTERVAL);
         } else if (progress.isDone()) {
           waitForNextPass();
-        } else {
-          checkPage(buffer);
+        } else if (!rounds.attempt(() -> checkPage(buffer))) {
+          control.await(RETRY_INTERVAL);
         }
       }
-    } catch (InterruptedException | InterruptedIOException _) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -176,36 +180,29 @@ final class DiskScrub {
   }
 
   /** Checks one page of shards, or ends one half of the pass. */
-  private void checkPage(MemorySegment buffer) throws InterruptedException, InterruptedIOException {
+  private void checkPage(MemorySegment buffer) throws IOException, InterruptedException {
     var disk = disks.apply(id);
     if (disk.isEmpty()) {
       return;
     }
-    try {
-      var after = progress.after().or(this::beforeFirst);
-      var page = disk.get().list(after, PAGE);
-      storedBytes = heldBytes();
-      for (var shard : page) {
-        if (progress.wrapped() && shard.key().group().value() >= firstGroup.value()) {
-          finish();
-          return;
-        }
-        if (!check(disk.get(), shard, buffer) || control.isClosed()) {
-          return;
-        }
+    var after = progress.after().or(this::beforeFirst);
+    var page = disk.get().list(after, PAGE);
+    storedBytes = heldBytes();
+    for (var shard : page) {
+      if (progress.wrapped() && shard.key().group().value() >= firstGroup.value()) {
+        finish();
+        return;
       }
-      if (page.size() < PAGE) {
-        if (progress.wrapped() || firstGroup.value() == 0) {
-          finish();
-        } else {
-          progress = progress.wrap();
-        }
+      if (!check(disk.get(), shard, buffer) || control.isClosed()) {
+        return;
       }
-    } catch (InterruptedIOException closing) {
-      throw closing;
-    } catch (IOException trouble) {
-      LOG.warn("disk {}: scrub waits: {}", id, trouble.toString());
-      control.await(RETRY_INTERVAL);
+    }
+    if (page.size() < PAGE) {
+      if (progress.wrapped() || firstGroup.value() == 0) {
+        finish();
+      } else {
+        progress = progress.wrap();
+      }
     }
   }
 
@@ -293,5 +290,10 @@ final class DiskScrub {
         progress.bytes(),
         progress.damageCount(),
         Duration.between(progress.began(), now).toSeconds());
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(rounds);
   }
 }

@@ -9,6 +9,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.IndexInspector;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.WorkerRounds;
 import ninebark.storagenode.file.DeviceClass;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one runs it; the status is safe to read from any.
  */
-public final class IndexScrub implements AutoCloseable {
+public final class IndexScrub implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexScrub.class);
   private static final Duration LOOK_INTERVAL = Duration.ofSeconds(1);
 
@@ -32,6 +34,7 @@ public final class IndexScrub implements AutoCloseable {
   private final IndexInspector index;
   private final ScrubConfig config;
   private final ScrubControl control;
+  private final WorkerRounds rounds;
   private final InstantSource clock;
   private final Counter bytesRead;
   private volatile ScrubScheduler.IndexProgress progress =
@@ -46,6 +49,7 @@ public final class IndexScrub implements AutoCloseable {
     this.index = index;
     this.config = config;
     this.control = control;
+    rounds = new WorkerRounds("index scrub", control::isClosed);
     this.clock = clock;
     bytesRead =
         Counter.builder("ninebark.scrub.index.bytes")
@@ -63,6 +67,11 @@ public final class IndexScrub implements AutoCloseable {
     var scrub = new IndexScrub(index, config, control, clock, meters);
     Thread.ofVirtual().name("scrub-index").start(scrub::run);
     return scrub;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(rounds);
   }
 
   @Override
@@ -86,7 +95,7 @@ public final class IndexScrub implements AutoCloseable {
             || (control.pausedUntil().isEmpty()
                 && (isRequested || !clock.instant().isBefore(due)))) {
           startsSeen = control.starts();
-          inspect();
+          var _ = rounds.attempt(this::inspect);
           due = clock.instant().plus(config.interval(DeviceClass.FLASH));
           damageDue = clock.instant().plus(DAMAGE_INTERVAL);
         }
@@ -97,18 +106,12 @@ public final class IndexScrub implements AutoCloseable {
     }
   }
 
-  void inspect() {
-    try {
-      var found = index.inspect();
-      bytesRead.increment((double) found.bytesRead());
-      found.damage().forEach(what -> LOG.error("index files are damaged: {}", what));
-      progress =
-          new ScrubScheduler.IndexProgress(
-              progress.pass() + 1, found.bytesRead(), Optional.of(clock.instant()), found.damage());
-    } catch (IOException offline) {
-      LOG.warn("index files could not be read, the next pass tries again", offline);
-    } catch (RuntimeException bug) {
-      LOG.error("index scrub: internal error", bug);
-    }
+  void inspect() throws IOException {
+    var found = index.inspect();
+    bytesRead.increment((double) found.bytesRead());
+    found.damage().forEach(what -> LOG.error("index files are damaged: {}", what));
+    progress =
+        new ScrubScheduler.IndexProgress(
+            progress.pass() + 1, found.bytesRead(), Optional.of(clock.instant()), found.damage());
   }
 }

@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import ninebark.metadata.IndexInspector;
 import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.JournalRecord;
@@ -30,6 +31,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: a virtual thread for each disk, one for the index and one that saves the progress.
  * The public methods are safe for any.
  */
-public final class ScrubScheduler implements AutoCloseable {
+public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubScheduler.class);
 
   /**
@@ -291,6 +293,13 @@ public final class ScrubScheduler implements AutoCloseable {
           "the progress of scrubbing was not saved; after a restart some shards are read again",
           failure);
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Stream.concat(Stream.of(indexScrub), scrubs.values().stream())
+        .flatMap(owner -> owner.workers().stream())
+        .toList();
   }
 
   /** Stops after the current reads and saves the progress. */

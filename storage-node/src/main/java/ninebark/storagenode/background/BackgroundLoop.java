@@ -11,16 +11,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: all rounds run on one virtual thread, which {@link #close} interrupts.
  */
-public final class BackgroundLoop implements AutoCloseable {
+public final class BackgroundLoop implements Worker, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundLoop.class);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final String name;
+  private final WorkerRounds rounds;
   private final Duration failureDelay;
-  private final Runnable onFailure;
   private final Round round;
   private final Thread worker;
   private volatile boolean closing;
+
+  /** The pause after the current round. Used by its thread. */
+  private Duration delay = Duration.ZERO;
 
   /** One round of the task. */
   @FunctionalInterface
@@ -30,13 +32,12 @@ public final class BackgroundLoop implements AutoCloseable {
   }
 
   /**
-   * @param name the task's name, for the log and the thread
-   * @param onFailure called after each failed round
+   * @param name the task's name, for operators and the thread
+   * @param failureDelay the pause after a failed round
    */
-  public BackgroundLoop(String name, Duration failureDelay, Runnable onFailure, Round round) {
-    this.name = name;
+  public BackgroundLoop(String name, Duration failureDelay, Round round) {
+    rounds = new WorkerRounds(name, () -> closing);
     this.failureDelay = failureDelay;
-    this.onFailure = onFailure;
     this.round = round;
     worker = Thread.ofVirtual().name(name).unstarted(this::run);
   }
@@ -48,7 +49,8 @@ public final class BackgroundLoop implements AutoCloseable {
   private void run() {
     try {
       while (!closing) {
-        var delay = attempt();
+        delay = failureDelay;
+        var _ = rounds.attempt(() -> delay = round.run());
         // The round may have swallowed the interrupt of close; without this check the pause would
         // not end.
         if (!closing) {
@@ -60,20 +62,14 @@ public final class BackgroundLoop implements AutoCloseable {
     }
   }
 
-  private Duration attempt() throws InterruptedException {
-    try {
-      return round.run();
-    } catch (IOException failure) {
-      // The interrupt of close also makes reads and writes fail.
-      if (!closing) {
-        onFailure.run();
-        LOG.warn("{}: failed, the next round continues: {}", name, failure.toString());
-      }
-    } catch (RuntimeException bug) {
-      onFailure.run();
-      LOG.error("{}: internal error", name, bug);
-    }
-    return failureDelay;
+  @Override
+  public String name() {
+    return rounds.name();
+  }
+
+  @Override
+  public Status status() {
+    return rounds.status();
   }
 
   /** Interrupts the current round and waits until it has ended. */
@@ -86,7 +82,7 @@ public final class BackgroundLoop implements AutoCloseable {
     try {
       // A thread that was never started cannot be joined.
       if (worker.isAlive() && !worker.join(CLOSE_TIMEOUT)) {
-        LOG.warn("{}: still running after the timeout", name);
+        LOG.warn("{}: still running after the timeout", name());
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

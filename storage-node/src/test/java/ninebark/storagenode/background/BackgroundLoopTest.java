@@ -17,13 +17,11 @@ class BackgroundLoopTest {
   @Test
   void further_rounds_run_after_failures_and_internal_errors() throws Exception {
     var rounds = new AtomicInteger();
-    var failures = new AtomicInteger();
     var third = new CountDownLatch(1);
     try (var loop =
         new BackgroundLoop(
             "test",
             Duration.ZERO,
-            failures::incrementAndGet,
             () ->
                 switch (rounds.incrementAndGet()) {
                   case 1 -> throw new IOException("the disk is offline");
@@ -35,21 +33,19 @@ class BackgroundLoopTest {
                 })) {
       loop.start();
       third.await();
+      assertThat(loop.status().failedCount()).isEqualTo(2);
     }
     assertThat(rounds).hasValue(3);
-    assertThat(failures).hasValue(2);
   }
 
   @Test
   void close_interrupts_the_current_round_and_waits_for_its_end() throws Exception {
     var begun = new CountDownLatch(1);
     var ended = new AtomicBoolean();
-    var failures = new AtomicInteger();
     var loop =
         new BackgroundLoop(
             "test",
             NEVER,
-            failures::incrementAndGet,
             () -> {
               begun.countDown();
               try {
@@ -64,11 +60,11 @@ class BackgroundLoopTest {
     begun.await();
     loop.close();
     assertThat(ended).isTrue();
-    assertThat(failures).hasValue(0);
+    assertThat(loop.status().failedCount()).isZero();
   }
 
   @Test
   void a_loop_that_was_never_started_can_be_closed() {
-    new BackgroundLoop("test", NEVER, () -> {}, () -> NEVER).close();
+    new BackgroundLoop("test", NEVER, () -> NEVER).close();
   }
 }

@@ -22,6 +22,7 @@ import ninebark.scrubber.Scrubber;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: safe for any number; has a virtual thread of its own.
  */
-public final class DurabilityMonitor implements AutoCloseable {
+public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DurabilityMonitor.class);
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
@@ -45,7 +46,6 @@ public final class DurabilityMonitor implements AutoCloseable {
       new BackgroundLoop(
           "durability monitor",
           INTERVAL,
-          () -> {},
           () -> {
             checkGoals();
             return INTERVAL;
@@ -220,6 +220,11 @@ public final class DurabilityMonitor implements AutoCloseable {
         config.assumedAfrPercent(),
         claims,
         LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

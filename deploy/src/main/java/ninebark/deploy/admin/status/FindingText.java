@@ -31,6 +31,14 @@ enum FindingText {
       Level.WARNING,
       "partition {1} of the index lacks its replica on {index-2}",
       "wait, and stop no other replica: it is repaired from the others; if that lasts, read its log"),
+  COMMAND_FAILED(
+      Level.WARNING,
+      "the index failed to apply a command {5 min} ago, because of a bug; the command had no effect",
+      "run 'ninebark diagnose', and report the bug with that file"),
+  COMMANDS_FAILED_EARLIER(
+      Level.OK,
+      "the index has failed to apply {2 commands} in the past, because of a bug",
+      "nothing, if the bug is reported: such a command has no effect"),
   PARTITION_BUSY(
       Level.WARNING,
       "partition {1} of the index {has too much load: 12000 of 10000 requests/s}",
@@ -181,6 +189,10 @@ enum FindingText {
       Level.WARNING,
       "lifecycle actions are late by {3 d}",
       "see which buckets: 'ninebark lifecycle status'"),
+  WORKER_FAILS(
+      Level.WARNING,
+      "the background worker '{garbage collection}' has failed for {20 min}: {internal error}{}",
+      "see the log of this process; the worker retries by itself"),
   AUDIT_FAILS(
       Level.WARNING,
       "the audit log cannot be written, so its events are lost: {no space left}",

@@ -16,6 +16,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.units.Amounts;
@@ -33,6 +34,12 @@ final class Findings {
 
   /** Tools that renew certificates do so weeks before, so this means that one has failed. */
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
+
+  /** A worker fails for a short time whenever a disk or the index is unavailable. */
+  private static final Duration WORKER_LATE = Duration.ofMinutes(10);
+
+  /** As long as the alert for a failed command fires. */
+  private static final Duration COMMAND_WARNING = Duration.ofHours(1);
 
   private static final int SHOWN_BUCKETS = 5;
 
@@ -56,6 +63,7 @@ final class Findings {
     all.offlineDisks();
     all.restorations();
     all.trouble();
+    all.failedCommands();
     all.partitions();
     all.quotas();
     all.keys();
@@ -66,6 +74,7 @@ final class Findings {
     }
     all.repair();
     all.lateWork();
+    all.workers();
     all.found.sort(Comparator.comparing(Finding::level).reversed());
     return List.copyOf(all.found);
   }
@@ -451,6 +460,40 @@ final class Findings {
     } else if (snapshot.work().repair().networkEvent() && !snapshot.hasLocalDisks()) {
       report(FindingText.REPAIR_SUSPENDED);
     }
+  }
+
+  private void failedCommands() {
+    var failed = snapshot.trouble().failedCommands();
+    var age =
+        failed
+            .lastIncrease()
+            .map(time -> Duration.between(time, snapshot.at()))
+            .filter(since -> since.compareTo(COMMAND_WARNING) < 0);
+    if (age.isPresent()) {
+      report(FindingText.COMMAND_FAILED, Amounts.span(age.get()));
+    } else if (failed.total() > 0) {
+      report(FindingText.COMMANDS_FAILED_EARLIER, Amounts.count(failed.total(), "command"));
+    }
+  }
+
+  /** Reports the worker that fails for longest, and the number of the others. */
+  private void workers() {
+    var failing = new TreeMap<String, Worker.Failure>();
+    snapshot
+        .trouble()
+        .workers()
+        .forEach((name, status) -> status.failure().ifPresent(it -> failing.put(name, it)));
+    failing.values().removeIf(failure -> failure.seconds() < WORKER_LATE.toSeconds());
+    failing.entrySet().stream()
+        .max(Comparator.comparingLong(worker -> worker.getValue().seconds()))
+        .ifPresent(
+            worker ->
+                report(
+                    FindingText.WORKER_FAILS,
+                    worker.getKey(),
+                    Amounts.span(Duration.ofSeconds(worker.getValue().seconds())),
+                    worker.getValue().reason(),
+                    others(failing.size())));
   }
 
   private void lateWork() {

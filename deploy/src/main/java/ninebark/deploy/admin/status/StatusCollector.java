@@ -31,6 +31,7 @@ import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.metadata.ClusterClock;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
@@ -47,6 +48,8 @@ import ninebark.storagenode.Disks;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.background.Workers;
 import ninebark.storagenode.metrics.GaugeTable;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.wire.StorageNodes;
@@ -59,7 +62,7 @@ import ninebark.storagenode.wire.StorageNodes;
  *
  * <p>Threads: safe for any number.
  */
-public final class StatusCollector implements AutoCloseable {
+public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** Interval and timeout of the queries to the index. */
   public static final Duration INTERVAL = Duration.ofSeconds(2);
 
@@ -111,7 +114,9 @@ public final class StatusCollector implements AutoCloseable {
       Supplier<Optional<String>> auditFailure,
       Supplier<List<String>> uncopiedAudit,
       Supplier<List<ChangeSender.Failure>> unsent,
-      Supplier<List<String>> refused) {}
+      Supplier<List<String>> refused,
+      FailedCommandMonitor failedCommands,
+      Workers workers) {}
 
   /** Queries the leader of the index for the state of all replicas. */
   public interface ReplicaSource {
@@ -202,7 +207,7 @@ public final class StatusCollector implements AutoCloseable {
                 .description("Log entries that an index replica is behind the leader")
                 .baseUnit("entries"),
             meters);
-    loop = new BackgroundLoop("status collector", INTERVAL, () -> {}, this::collect);
+    loop = new BackgroundLoop("status collector", INTERVAL, this::collect);
   }
 
   public static StatusCollector start(Sources sources, InstantSource clock, MeterRegistry meters) {
@@ -412,7 +417,9 @@ public final class StatusCollector implements AutoCloseable {
         sources.unsent().get(),
         sources.refused().get(),
         migrating,
-        sources.partitions().get());
+        sources.partitions().get(),
+        sources.failedCommands().newest(),
+        sources.workers().statuses());
   }
 
   private StatusSnapshot.Work work(
@@ -441,6 +448,11 @@ public final class StatusCollector implements AutoCloseable {
         sources.scrubInterval(),
         sources.scrubber().check().status().lost().size(),
         scrub.index().damage());
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -2,8 +2,11 @@ package ninebark.deploy.admin.status;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Map;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.units.Amounts;
 
 /** Formats the state of the store for people. */
@@ -160,6 +163,16 @@ final class StatusReport {
                 : "; " + Amounts.count(run.failedVersions(), "object") + " must be tried again");
   }
 
+  private static String workers(Map<String, Worker.Status> workers) {
+    var failing = new ArrayList<String>();
+    workers.forEach(
+        (name, status) ->
+            status.failure().ifPresent(it -> failing.add(name + " (" + it.reason() + ")")));
+    return workers.size()
+        + " run; "
+        + (failing.isEmpty() ? "none fails" : "retrying: " + String.join(", ", failing));
+  }
+
   private static String work(StatusView status) {
     var work = status.work();
     int repairs = work.repairsByRemainingRedundancy().values().stream().mapToInt(it -> it).sum();
@@ -172,6 +185,7 @@ final class StatusReport {
     re-encoding    %s
     rebalancing    %s
     scrubbing      %s
+    workers        %s
     """
             .formatted(
                 Amounts.bytes(status.usedBytes()),
@@ -204,7 +218,8 @@ final class StatusReport {
                     : Amounts.count(work.movingGroups(), "placement group") + " moving",
                 work.oldestUnverified()
                     .map(at -> "all data was verified in the last " + Amounts.span(at, status.at()))
-                    .orElse("nothing to verify"))
+                    .orElse("nothing to verify"),
+                workers(work.workers()))
         + (work.isBackgroundLeader()
             ? ""
             : "\n"

@@ -2,14 +2,17 @@ package ninebark.deploy.admin.status;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.UUID;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
+import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.partition.PartitionList;
@@ -21,6 +24,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 
 /**
@@ -81,6 +85,7 @@ record StatusSnapshot(
    * @param refused access logs and inventories that their target buckets refuse
    * @param migrating buckets whose migration from another store is not finished
    * @param partitions those of the index; none in a single server
+   * @param workers the background workers of this process, by name
    */
   record Trouble(
       Optional<RequestFailures.Recent> requests,
@@ -94,7 +99,9 @@ record StatusSnapshot(
       List<ChangeSender.Failure> unsent,
       List<String> refused,
       List<String> migrating,
-      List<PartitionList.Row> partitions) {
+      List<PartitionList.Row> partitions,
+      FailedCommandMonitor.Count failedCommands,
+      SortedMap<String, Worker.Status> workers) {
     static final Trouble NONE =
         new Trouble(
             Optional.empty(),
@@ -108,7 +115,9 @@ record StatusSnapshot(
             List.of(),
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            FailedCommandMonitor.Count.NONE,
+            Collections.emptySortedMap());
 
     Trouble {
       quotas = List.copyOf(quotas);

@@ -16,6 +16,7 @@ import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FaultTolerance;
@@ -131,6 +132,7 @@ public record StatusView(
    *     are nearly full
    * @param dailyReencoding progress of the daily run that re-encodes older data
    * @param reclaimableBytes garbage on the disks
+   * @param workers those of the server that responds, by name
    */
   record Work(
       @JsonProperty("onDuty") boolean isBackgroundLeader,
@@ -144,7 +146,8 @@ public record StatusView(
       int movingGroups,
       boolean rebalancing,
       int lostStripes,
-      Optional<Instant> oldestUnverified) {}
+      Optional<Instant> oldestUnverified,
+      Map<String, Worker.Status> workers) {}
 
   /** Data older than a day that was re-encoded today, or could not be. */
   record DailyReencoding(boolean running, Instant started, long bytes, long failedVersions) {}
@@ -321,6 +324,7 @@ public record StatusView(
         snapshot.map().movingCount(),
         snapshot.map().balancing(),
         work.lostStripeCount(),
-        work.oldestUnverified());
+        work.oldestUnverified(),
+        snapshot.trouble().workers());
   }
 }

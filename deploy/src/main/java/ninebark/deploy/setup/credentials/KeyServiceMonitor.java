@@ -5,16 +5,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 
 /**
  * Verifies regularly that the key service still decrypts the root key. The store works without the
  * service for a limited time. Then it refuses all requests until the service decrypts the key
  * again.
  */
-public final class KeyServiceMonitor implements AutoCloseable {
+public final class KeyServiceMonitor implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   private final RootKey rootKey;
@@ -39,9 +41,8 @@ public final class KeyServiceMonitor implements AutoCloseable {
     var interval = quarter.compareTo(INTERVAL) < 0 ? quarter : INTERVAL;
     loop =
         new BackgroundLoop(
-            "verifying the key service",
+            "key service check",
             interval,
-            () -> {},
             () -> {
               verify();
               return interval;
@@ -78,6 +79,11 @@ public final class KeyServiceMonitor implements AutoCloseable {
   /** Returns why the service does not decrypt the key, and when requests are refused for it. */
   public Optional<String> fault() {
     return fault;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -19,6 +20,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Partition;
@@ -38,6 +40,7 @@ import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import org.junit.jupiter.api.Test;
@@ -71,6 +74,8 @@ class StatusEvaluationTest {
     private KeyStatus keys = KeyStatus.OK;
     private List<String> refused = List.of();
     private List<PartitionList.Row> partitions = List.of();
+    private FailedCommandMonitor.Count failedCommands = FailedCommandMonitor.Count.NONE;
+    private final TreeMap<String, Worker.Status> workers = new TreeMap<>();
   }
 
   /** Returns the trouble that a test sets, and no other. */
@@ -89,7 +94,9 @@ class StatusEvaluationTest {
         List.of(),
         all.refused,
         List.of(),
-        all.partitions);
+        all.partitions,
+        all.failedCommands,
+        all.workers);
   }
 
   /** Creates eight nodes with one disk each in four AZs, and one placement group of all disks. */
@@ -407,6 +414,33 @@ class StatusEvaluationTest {
     assertThat(evaluated().headline()).isEqualTo("CRITICAL: nothing can be stored: no room");
     trouble = only(all -> all.clockJump = Duration.ofDays(700));
     assertThat(evaluated().headline()).contains("the clock jumped ahead by 700 d");
+  }
+
+  @Test
+  void a_failed_command_is_a_warning_for_an_hour_and_then_a_note() {
+    var recent = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(300)));
+    trouble = only(all -> all.failedCommands = recent);
+    assertThat(evaluated().headline()).startsWith("WARNING: the index failed to apply a command 5");
+    var old = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(3_600)));
+    trouble = only(all -> all.failedCommands = old);
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().findings()).anyMatch(it -> it.what().contains("apply 2 commands"));
+  }
+
+  @Test
+  void a_worker_is_reported_after_it_has_failed_for_ten_minutes() {
+    trouble = only(all -> all.workers.put("scrub", failingFor(599)));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    trouble =
+        only(
+            all -> all.workers.putAll(Map.of("repair", failingFor(600), "scrub", failingFor(900))));
+    assertThat(evaluated().headline())
+        .isEqualTo(
+            "WARNING: the background worker 'scrub' has failed for 15 min: why; 1 other fails");
+  }
+
+  private static Worker.Status failingFor(long seconds) {
+    return new Worker.Status(9, 3, Optional.of(new Worker.Failure(seconds, "why")));
   }
 
   @Test

@@ -20,12 +20,13 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 
 /**
  * Looks for new changes in the feeds of all buckets, for all senders. Adds those that are due, and
  * removes those that all consumers have received. Threads: one.
  */
-public final class ChangeFeeds implements AutoCloseable {
+public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final int FEEDS_PER_PAGE = 500;
   private static final int SAMPLE_COUNT = 50;
@@ -51,7 +52,7 @@ public final class ChangeFeeds implements AutoCloseable {
   public ChangeFeeds(Index index, InstantSource clock, MeterRegistry meters) {
     this.index = index;
     this.clock = clock;
-    loop = new BackgroundLoop("change feeds", INTERVAL, this::fail, this::run);
+    loop = new BackgroundLoop("change feeds", INTERVAL, this::run);
     Gauge.builder("ninebark.feeds.bytes", this, feeds -> feeds.keptBytes)
         .description(
             "Size of the changes that the index keeps for receivers, estimated from a sample")
@@ -70,10 +71,6 @@ public final class ChangeFeeds implements AutoCloseable {
     this.isBackgroundLeader = isBackgroundLeader;
     senders.forEach(sender -> sender.setLeader(isBackgroundLeader));
     loop.start();
-  }
-
-  private void fail() {
-    senders.forEach(ChangeSender::countFailure);
   }
 
   private Duration run() throws IOException {
@@ -146,6 +143,11 @@ public final class ChangeFeeds implements AutoCloseable {
       }
     }
     return all;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -65,10 +65,6 @@ public final class ChangeSender implements AutoCloseable {
     isBackgroundLeader = leads;
   }
 
-  void countFailure() {
-    counters.failures().increment();
-  }
-
   private double delaySeconds() {
     var now = clock.instant();
     return deliveries.values().stream()

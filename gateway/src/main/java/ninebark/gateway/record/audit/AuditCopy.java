@@ -10,11 +10,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: safe.
  */
-public final class AuditCopy implements AutoCloseable {
+public final class AuditCopy implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuditCopy.class);
 
   /** Lines are sent together, but an attacker should have little time to remove them. */
@@ -81,7 +83,7 @@ public final class AuditCopy implements AutoCloseable {
     position = Position.read(positionFile);
     // Lines that a crash sends again must get the same name.
     position.write(positionFile);
-    loop = new BackgroundLoop("copying the audit log", INTERVAL, () -> {}, this::send);
+    loop = new BackgroundLoop("audit log copy", INTERVAL, this::send);
   }
 
   /**
@@ -131,6 +133,11 @@ public final class AuditCopy implements AutoCloseable {
   /** Returns why lines wait; empty if the destination accepts them. */
   public Optional<String> failure() {
     return failure;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -32,13 +32,14 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Starts and ends the copies of whole buckets. If all are copied, new ones are too. Threads: safe.
  */
-public final class CopiedBuckets implements AutoCloseable {
+public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CopiedBuckets.class);
   private static final int BUCKETS_PAGE = 1_000;
 
@@ -68,7 +69,7 @@ public final class CopiedBuckets implements AutoCloseable {
   private final InstantSource clock;
   private final CopyReports reports;
   private final BackgroundLoop loop =
-      new BackgroundLoop("copies of new buckets", INTERVAL, () -> {}, this::run);
+      new BackgroundLoop("replication of new buckets", INTERVAL, this::run);
 
   /** Time of the last reports to other sites. Used by the loop. */
   private Instant reported = Instant.EPOCH;
@@ -368,6 +369,11 @@ public final class CopiedBuckets implements AutoCloseable {
     if (!(index.submit(command) instanceof Reply.ChangeBucket.Changed)) {
       throw new IOException("it cannot have versioning while it is migrated from another store");
     }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(() -> List.of(loop), reports);
   }
 
   @Override

@@ -26,12 +26,13 @@ import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 
 /**
  * Copies changes of users, groups, roles, policies and encryption keys to the second sites that get
  * all buckets. Others get none, because the copies contain all secret keys. Threads: safe.
  */
-public final class CopiedIdentities implements AutoCloseable {
+public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
@@ -89,9 +90,7 @@ public final class CopiedIdentities implements AutoCloseable {
               Optional.empty(),
               ATTEMPTS,
               TIMEOUT);
-      loop =
-          new BackgroundLoop(
-              "copies of users at " + target.endpoint(), RETRY_DELAY, () -> {}, this::run);
+      loop = new BackgroundLoop("identity replication", RETRY_DELAY, this::run);
       loop.start();
     }
 
@@ -212,6 +211,11 @@ public final class CopiedIdentities implements AutoCloseable {
   /** Returns why copies fail, with an empty name of the bucket. */
   public List<ChangeSender.Failure> failures() {
     return copies.values().stream().flatMap(copy -> copy.failure.stream()).toList();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return copies.values().stream().<Worker>map(copy -> copy.loop).toList();
   }
 
   @Override

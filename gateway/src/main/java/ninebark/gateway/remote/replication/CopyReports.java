@@ -17,12 +17,13 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 
 /**
  * Saves the state of the copies in other stores in the index, where all gateways find it. Only the
  * process that makes the copies knows it. Threads: safe.
  */
-public final class CopyReports implements AutoCloseable {
+public final class CopyReports implements Worker.Owner, AutoCloseable {
   private static final String NAME = "copies";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -30,7 +31,7 @@ public final class CopyReports implements AutoCloseable {
   private final CopiedIdentities identities;
   private final ReplicationTargets targets;
   private final BackgroundLoop loop =
-      new BackgroundLoop("report of copies", Duration.ofSeconds(5), () -> {}, this::run);
+      new BackgroundLoop("replication report", Duration.ofSeconds(5), this::run);
 
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
@@ -127,6 +128,11 @@ public final class CopyReports implements AutoCloseable {
         Stream.concat(targets.progress().failures().get().stream(), identities.failures().stream())
             .toList();
     return new State(identities.state(), failures, refused);
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

@@ -15,13 +15,14 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.Count;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.units.Amounts;
 
 /**
  * Counts what each KMS key protects, from the index entries of all versions. It does so by itself
  * only while the deletion of a key is scheduled. Threads: safe.
  */
-public final class KeyUseMonitor implements AutoCloseable {
+public final class KeyUseMonitor implements Worker.Owner, AutoCloseable {
   private static final int PAGE = 10_000;
   private static final Duration INTERVAL = Duration.ofHours(1);
 
@@ -41,9 +42,8 @@ public final class KeyUseMonitor implements AutoCloseable {
     this.identities = identities;
     loop =
         new BackgroundLoop(
-            "counting what keys protect",
+            "KMS key usage",
             POLL_INTERVAL,
-            () -> {},
             () -> {
               refresh();
               return POLL_INTERVAL;
@@ -118,6 +118,11 @@ public final class KeyUseMonitor implements AutoCloseable {
                         Amounts.count(key.objects(), "object"),
                         Amounts.bytes(key.bytes())))
         .toList();
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
   }
 
   @Override

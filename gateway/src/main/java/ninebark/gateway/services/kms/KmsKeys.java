@@ -144,9 +144,8 @@ public final class KmsKeys implements ObjectKeys {
    */
   public BackgroundLoop maintenance(InstantSource clock) {
     return new BackgroundLoop(
-        "maintenance of KMS keys",
+        "KMS key maintenance",
         RETRY_DELAY,
-        () -> {},
         () -> {
           for (var account : identities.accounts().all()) {
             maintain(account.id(), clock.instant());

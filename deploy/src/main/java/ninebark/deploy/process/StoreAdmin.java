@@ -1,0 +1,352 @@
+package ninebark.deploy.process;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.audit.DenialPages;
+import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.admin.diagnose.DiagnosePages;
+import ninebark.deploy.admin.disk.DiskPages;
+import ninebark.deploy.admin.durability.DurabilityMonitor;
+import ninebark.deploy.admin.durability.DurabilityPages;
+import ninebark.deploy.admin.durability.LabPage;
+import ninebark.deploy.admin.events.EventPages;
+import ninebark.deploy.admin.explain.AccessPages;
+import ninebark.deploy.admin.explain.ExplainPages;
+import ninebark.deploy.admin.explain.RequestPages;
+import ninebark.deploy.admin.imports.ImportPages;
+import ninebark.deploy.admin.keys.KeysPages;
+import ninebark.deploy.admin.lifecycle.ClassesPages;
+import ninebark.deploy.admin.lifecycle.LifecyclePages;
+import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.deploy.admin.lifecycle.ReencodingPages;
+import ninebark.deploy.admin.migrate.OriginPages;
+import ninebark.deploy.admin.quota.QuotaPages;
+import ninebark.deploy.admin.replicate.ReplicationPages;
+import ninebark.deploy.admin.scrub.ScrubPages;
+import ninebark.deploy.admin.status.ConfiguredClass;
+import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.admin.status.ServerReport;
+import ninebark.deploy.admin.status.StatusCollector;
+import ninebark.deploy.admin.status.StatusPages;
+import ninebark.deploy.admin.upgrade.UpgradePages;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.KeyServiceMonitor;
+import ninebark.deploy.setup.credentials.MetricsToken;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.gateway.Gateway;
+import ninebark.gateway.SelfRequest;
+import ninebark.gateway.access.Account;
+import ninebark.gateway.http.HttpServer;
+import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
+import ninebark.gateway.services.admin.AdminAuthorizer;
+import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminServer;
+import ninebark.gateway.services.kms.KeyUseMonitor;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.FailedCommandMonitor;
+import ninebark.metadata.PartitionPlacement;
+import ninebark.metadata.Query;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.partition.PartitionBalancer;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.partition.PartitionMonitor;
+import ninebark.metadata.quota.QuotaMonitor;
+
+/**
+ * The last part of a {@link Store}: monitors, status, and the admin listener with its endpoints.
+ */
+final class StoreAdmin {
+  private final NinebarkConfig config;
+  private final InstantSource clock;
+  private final PrometheusMeterRegistry meters;
+  private final OpenResources resources;
+  private final StoreData data;
+  private final StoreWorkers workers;
+  private final StoreGateway s3;
+  private final Gateway gateway;
+  private final AllBuckets buckets;
+  private final QuotaMonitor quotas;
+  private final KeyUseMonitor keyUses;
+  private final Optional<KeyServiceMonitor> keyService;
+  private final FailedCommandMonitor failedCommands;
+  private final Optional<PartitionMonitor> partitions;
+
+  final DurabilityMonitor durability;
+  final StatusCollector status;
+  final HttpServer listener;
+
+  StoreAdmin(Store.Process process, StoreData data, StoreWorkers workers, StoreGateway s3)
+      throws IOException, ConfigException {
+    config = process.config();
+    clock = process.clock();
+    meters = process.meters();
+    resources = process.resources();
+    this.data = data;
+    this.workers = workers;
+    this.s3 = s3;
+    gateway = s3.gateway;
+    keyService = data.rootKey.monitor(data.rootKeys, clock).map(resources::add);
+    failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
+    buckets = new AllBuckets(data.index, this::owners);
+    durability = resources.add(durability());
+    quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
+    keyUses = resources.add(new KeyUseMonitor(data.index, buckets, gateway.identities()));
+    partitions =
+        data.replicas.map(
+            all ->
+                resources.add(
+                    PartitionMonitor.start(
+                        data.index,
+                        config.cluster().partitionLimits(),
+                        new PartitionBalancer(data.index, all.group().id(), all::members),
+                        workers.isBackgroundLeader,
+                        meters)));
+    status = resources.add(statusCollector());
+    resources.workers().bind(meters);
+    listener =
+        listener(
+            pages(process.environment()),
+            MetricsToken.obtain(process.environment(), data.folder.root(), data.rootKeys));
+    gateway.minio().setReport(new ServerReport(status, this::reasonsNotReady, Version.ofBuild()));
+    resources.add(() -> listener.close(Duration.ZERO));
+    resources.add(localServer().publish());
+  }
+
+  void start() {
+    durability.start();
+    keyUses.start();
+    keyService.ifPresent(KeyServiceMonitor::start);
+    failedCommands.start();
+  }
+
+  private Map<String, AdminPage> pages(Map<String, String> environment) {
+    var pages = new HashMap<String, AdminPage>();
+    pages.putAll(ScrubPages.of(workers.scrubber, buckets, data.cipher));
+    pages.putAll(DurabilityPages.of(durability));
+    pages.putAll(
+        new DiskPages(
+                data.map,
+                data.disks,
+                data.joiningDisks,
+                workers.rebalancer,
+                workers.stripeRebalancer,
+                data.nodes.isEmpty(),
+                workers.diskFailover::untilFailed,
+                clock,
+                data.folder.root())
+            .pages());
+    var order = workers.transitions.classOrder();
+    var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
+    pages.putAll(
+        ExplainPages.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
+    pages.putAll(ClassesPages.of(data.index, buckets, config, data.classes));
+    pages.putAll(
+        new LifecyclePages(data.index, workers.rules, order, config.lifecycle(), clock)
+            .pages(workers.lifecycle));
+    pages.putAll(StatusPages.of(s3.url(gateway.address()), status, gateway.recentRequests()));
+    pages.putAll(AccessPages.of(gateway.explainer()));
+    pages.putAll(new DenialPages(data.folder.audit()).pages());
+    pages.putAll(new RequestPages(gateway.explainer(), gateway.slowRequests(), data.map).pages());
+    pages.putAll(new QuotaPages(data.index, buckets, quotas, gateway.identities()).pages());
+    pages.putAll(new OriginPages(data.index, gateway.origins()).pages());
+    pages.putAll(
+        new ReplicationPages(data.index, s3.copiedBuckets, s3.copiedIdentities, clock).pages());
+    pages.putAll(
+        new EventPages(data.index, gateway.destinations(), gateway.notifications()::failures, clock)
+            .pages());
+    pages.putAll(new ImportPages(gateway.identities()).pages());
+    pages.putAll(
+        new KeysPages(
+                gateway.identities(),
+                gateway.origins(),
+                gateway.replicationTargets(),
+                data.rootKey,
+                keyUses,
+                clock)
+            .pages());
+    pages.putAll(ReencodingPages.of(workers.reencodings));
+    pages.putAll(UpgradePages.of(data.index, Version.ofBuild()));
+    pages.putAll(
+        new DiagnosePages(
+                Version.ofBuild(), config, environment, secretFiles(), meters::scrape, pages)
+            .page());
+    return pages;
+  }
+
+  private DurabilityMonitor durability() {
+    return DurabilityMonitor.of(
+        workers.scrubber,
+        data.map,
+        data.classes,
+        config.durability(),
+        data.index,
+        buckets,
+        config.stripes().stripeBytes(),
+        config.repair().grace(),
+        config.scrub().flashInterval(),
+        disk -> data.disks.disk(disk).filter(data.map.get()::isIntact).isEmpty(),
+        this::indexCopies,
+        config.snapshots().interval(),
+        data.nodes.isPresent(),
+        clock,
+        meters);
+  }
+
+  /**
+   * Returns the number of disks that hold the index; 0 if it is on the only device, whose loss is
+   * not calculated.
+   */
+  private int indexCopies() {
+    if (data.nodes.isEmpty() && data.devices().size() == 1) {
+      return 0;
+    }
+    return data.mirrors
+        .map(others -> 1 + others.disks().size())
+        .orElse(
+            Math.max(1, PartitionPlacement.replicaCount(config.cluster().indexReplicas().size())));
+  }
+
+  private StatusCollector statusCollector() throws IOException {
+    return StatusCollector.start(
+        new StatusCollector.Sources(
+            data.map,
+            data.disks,
+            data::nodes,
+            this::configuredClasses,
+            data.replicas.isPresent()
+                ? Optional.of(replicaSource(data.replicas.get()))
+                : Optional.empty(),
+            config.cluster().indexReplicas(),
+            () -> data.mirrors.map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
+            Optional.of(config.data())
+                .filter(
+                    folder ->
+                        !folder.equals(data.folder.root()) && !DiskFolders.hasDataOnDisk(config)),
+            data.index,
+            workers.scrubber,
+            workers.lifecycle,
+            workers.garbageCollector::isErasingEarly,
+            workers.isBackgroundLeader,
+            config.repair().networkFaultPercent(),
+            config.scrub().longestInterval(),
+            gateway.failures()::recent,
+            quotas::newest,
+            partitions.<Supplier<List<PartitionList.Row>>>map(all -> all::newest).orElse(List::of),
+            () -> s3.certificates.map(ServerCertificates::validUntil),
+            this::keyStatus,
+            s3.audit::failure,
+            () -> s3.auditCopies.stream().flatMap(copy -> copy.failure().stream()).toList(),
+            () ->
+                Stream.of(gateway.notifications().failures(), s3.copiedBuckets.failures())
+                    .flatMap(List::stream)
+                    .toList(),
+            gateway::refusedDeliveries,
+            failedCommands,
+            resources.workers()),
+        clock,
+        meters);
+  }
+
+  private KeyStatus keyStatus() {
+    return new KeyStatus(
+        data.isRootKeySaved(),
+        data.rootKeys.save(),
+        keyService.flatMap(KeyServiceMonitor::fault),
+        keyUses.deletions());
+  }
+
+  private LocalServer localServer() {
+    return new LocalServer(
+        data.folder.root().toAbsolutePath().normalize(),
+        data.folder.cluster(),
+        LocalServer.url(listener.address()),
+        LocalServer.url(gateway.address()),
+        data.localKey,
+        data.rootKey.file().toAbsolutePath().normalize());
+  }
+
+  private HttpServer listener(Map<String, AdminPage> pages, String metricsToken)
+      throws IOException {
+    var request = new SelfRequest(s3.localClient());
+    var authorizer =
+        new AdminAuthorizer(
+            gateway.identities().accounts(), gateway.identities(), StoreData.ROOT, clock);
+    return AdminServer.start(
+        config.admin(),
+        config.gateway().http(),
+        s3.certificates,
+        new AdminServer.Monitoring(
+            data.folder.root(),
+            () -> {
+              var reasons = new ArrayList<>(reasonsNotReady());
+              request.problem().ifPresent(reasons::add);
+              return reasons;
+            },
+            meters::scrape,
+            metricsToken),
+        Optional.of(new AdminServer.ProtectedPages(authorizer, pages, s3.audit)),
+        service -> new LabPage(gateway.console(service, authorizer.processId())));
+  }
+
+  private List<AccountId> owners() {
+    return gateway.identities().accounts().all().stream().map(Account::id).toList();
+  }
+
+  private List<String> reasonsNotReady() {
+    var reasons = new ArrayList<String>();
+    try {
+      data.index.query(new Query.ReadGcWatermark());
+    } catch (IOException offline) {
+      reasons.add("the index does not respond: " + offline.getMessage());
+    }
+    reasons.addAll(status.reasonsNotReady());
+    return reasons;
+  }
+
+  private List<ConfiguredClass> configuredClasses() {
+    var configured = new ArrayList<ConfiguredClass>();
+    data.classes
+        .byName()
+        .forEach(
+            (name, one) -> {
+              var longTerm = one.longTermKind().withoutCompression();
+              configured.add(
+                  new ConfiguredClass(
+                      name,
+                      one instanceof StorageClass.Available available
+                          ? available.kind().withoutCompression()
+                          : longTerm,
+                      longTerm,
+                      config.classes().get(name).survivesAzsCount(),
+                      data.classes.refusal(name)));
+            });
+    return configured;
+  }
+
+  /** Returns a source that lists the replicas over its own connection. */
+  private StatusCollector.ReplicaSource replicaSource(ClusterIndex all) throws IOException {
+    var members = resources.add(all.members());
+    return () -> members.list(StatusCollector.INTERVAL);
+  }
+
+  private List<Path> secretFiles() {
+    return List.of(
+        data.credentialsFile(),
+        data.rootKey.file(),
+        data.folder.root().resolve(LocalServer.FILE),
+        data.folder.root().resolve(MetricsToken.FILE));
+  }
+}

@@ -1,0 +1,165 @@
+package ninebark.deploy.process;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.traces.TraceExport;
+import ninebark.erasure.md5.Md5Service;
+import ninebark.gateway.Gateway;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.access.sigv4.Signer;
+import ninebark.gateway.client.LocalClient;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.record.audit.AuditCopy;
+import ninebark.gateway.record.audit.AuditDestination;
+import ninebark.gateway.record.audit.AuditWriter;
+import ninebark.gateway.remote.backup.SettingsBackup;
+import ninebark.gateway.remote.replication.CopiedBuckets;
+import ninebark.gateway.remote.replication.CopiedIdentities;
+import ninebark.gateway.remote.replication.Replication;
+import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.metadata.TracedIndex;
+import ninebark.storagenode.background.ClientTraffic;
+
+/** The third part of a {@link Store}: the S3 endpoint, its audit log, and replication. */
+final class StoreGateway {
+  /** One worker hashes up to 16 uploads together, several times as fast as one core hashes one. */
+  private static final int MD5_WORKERS =
+      Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+
+  private final NinebarkConfig config;
+  private final InstantSource clock;
+  private final PrometheusMeterRegistry meters;
+  private final OpenResources resources;
+  private final StoreData data;
+
+  final Optional<ServerCertificates> certificates;
+  final AuditWriter audit;
+  final List<AuditCopy> auditCopies;
+  final Gateway gateway;
+  final CopiedIdentities copiedIdentities;
+  final CopiedBuckets copiedBuckets;
+
+  /**
+   * @param drainTimeout returns the time for running requests when the store is closed
+   */
+  StoreGateway(
+      Store.Process process, StoreData data, StoreWorkers workers, Supplier<Duration> drainTimeout)
+      throws IOException {
+    config = process.config();
+    clock = process.clock();
+    meters = process.meters();
+    resources = process.resources();
+    this.data = data;
+    var md5 = resources.add(Md5Service.start(MD5_WORKERS));
+    certificates = ListenerCertificates.open(config.tls(), meters);
+    audit =
+        resources.add(AuditWriter.start(data.folder.audit(), config.audit().keepBytes(), meters));
+    gateway =
+        Gateway.start(
+            config.listen(),
+            certificates,
+            config.gateway(),
+            data.accounts,
+            new SecretBox(data.rootKeys),
+            data.cipher,
+            new TracedIndex(data.index),
+            workers.stripes,
+            data.classes,
+            md5::open,
+            config.lifecycle().day(),
+            workers.accesses::recordRead,
+            process.random(),
+            clock,
+            workers.traffic,
+            resources.add(TraceExport.start(config.traces(), process.name(), Version.ofBuild())),
+            audit,
+            meters);
+    resources.addWorkers(gateway);
+    resources.add(() -> gateway.close(drainTimeout.get()));
+    var copies = replication(workers.traffic);
+    var replication = new ChangeSender("replication", copies, data.index, clock, meters);
+    gateway.feeds().add(replication);
+    gateway
+        .replicationTargets()
+        .setProgress(new CopyProgress(clock.instant(), replication::failures));
+    copiedIdentities = resources.add(new CopiedIdentities(gateway.identities().shared(), clock));
+    copiedBuckets =
+        resources.add(
+            new CopiedBuckets(
+                data.index,
+                gateway.replicationTargets(),
+                copies,
+                copiedIdentities,
+                data::isRootKeySaved,
+                clock));
+    auditCopies = auditCopies(process.name());
+    // The gateway has verified the root key. A damaged one must not replace the shares.
+    data.shareSecrets();
+  }
+
+  void start(BooleanSupplier isBackgroundLeader) {
+    gateway.startBackgroundWork(isBackgroundLeader);
+    copiedBuckets.start(isBackgroundLeader);
+  }
+
+  private Replication replication(ClientTraffic traffic) throws IOException {
+    var own = new S3Client(LocalServer.url(gateway.address()), data.localKey, Optional.empty());
+    var settings = new SettingsBackup(data.folder.cluster(), own, gateway.identities()::epoch);
+    var copies =
+        new Replication(
+            data.index, gateway.replicationTargets(), own, settings, data.cipher, traffic);
+    gateway.replicationTargets().setTest(copies::test);
+    return copies;
+  }
+
+  LocalClient localClient() {
+    return new LocalClient(
+        gateway.address(),
+        certificates,
+        new Signer(
+            data.credentials.accessKey(),
+            data.credentials.secretKey(),
+            config.gateway().limits().region()),
+        clock);
+  }
+
+  private List<AuditCopy> auditCopies(String process) throws IOException {
+    var destinations = new ArrayList<AuditDestination>();
+    config
+        .audit()
+        .bucket()
+        .map(bucket -> new AuditDestination.Bucket(localClient(), bucket, process))
+        .ifPresent(destinations::add);
+    config
+        .audit()
+        .webhook()
+        .map(
+            address ->
+                new AuditDestination.Webhook(
+                    URI.create(address), config.audit().webhookAuthorization()))
+        .ifPresent(destinations::add);
+    var copies = new ArrayList<AuditCopy>();
+    for (var destination : destinations) {
+      copies.add(resources.add(AuditCopy.start(data.folder.audit(), audit, destination)));
+    }
+    return copies;
+  }
+
+  /** Returns the URL of a listener for clients on this machine. */
+  String url(InetSocketAddress listener) {
+    return StartupText.url(certificates, listener);
+  }
+}

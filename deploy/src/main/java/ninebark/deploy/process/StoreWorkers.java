@@ -1,0 +1,242 @@
+package ninebark.deploy.process;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import ninebark.deploy.admin.lifecycle.DocumentRules;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.gateway.record.RunningReads;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.GarbageCollector;
+import ninebark.lifecycle.rules.LifecycleWorker;
+import ninebark.lifecycle.rules.ReencodingWorker;
+import ninebark.lifecycle.rules.TransitionWorker;
+import ninebark.lifecycle.tiering.AccessRecorder;
+import ninebark.metadata.IndexInspector;
+import ninebark.metadata.lease.BackgroundLeader;
+import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.scrubber.Scrubber;
+import ninebark.scrubber.rebalance.DiskFailover;
+import ninebark.scrubber.rebalance.Rebalancer;
+import ninebark.scrubber.rebalance.StripeRebalancer;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.background.ClientTraffic;
+import ninebark.storagenode.file.RealDiskFiles;
+import ninebark.storagenode.stripe.StripeStore;
+
+/**
+ * The second part of a {@link Store}: the stripe store, and the workers that keep its data durable
+ * and apply lifecycle rules. Most of them act only in the gateway that holds the lease.
+ */
+final class StoreWorkers {
+  private static final IndexInspector NO_REPLICA =
+      () -> new IndexInspector.Inspection(0, List.of());
+
+  private final NinebarkConfig config;
+  private final InstantSource clock;
+  private final PrometheusMeterRegistry meters;
+  private final OpenResources resources;
+  private final SecureRandom random;
+  private final StoreData data;
+  private final Optional<IndexSnapshots> snapshots;
+
+  final BooleanSupplier isBackgroundLeader;
+  final ClientTraffic traffic = new ClientTraffic();
+  final Scrubber scrubber;
+  final DiskFailover diskFailover;
+  final Rebalancer rebalancer;
+  final StripeRebalancer stripeRebalancer;
+  final StripeStore stripes;
+  final GarbageCollector garbageCollector;
+  final TransitionWorker transitions;
+  final DocumentRules rules;
+  final LifecycleWorker lifecycle;
+  final ReencodingWorker reencodings;
+  final AccessRecorder accesses;
+
+  /**
+   * @param runningReads those of the gateway; not called before {@link #start}
+   */
+  StoreWorkers(Store.Process process, StoreData data, Supplier<RunningReads> runningReads)
+      throws IOException {
+    config = process.config();
+    clock = process.clock();
+    meters = process.meters();
+    resources = process.resources();
+    random = process.random();
+    this.data = data;
+    isBackgroundLeader = data.replicas.isPresent() ? backgroundLeader() : () -> true;
+    scrubber = resources.add(scrubber(), data.folder.index());
+    diskFailover = resources.add(diskFailover());
+    // Before the first status is requested.
+    diskFailover.noteDisks();
+    rebalancer = resources.add(rebalancer());
+    stripeRebalancer = resources.add(stripeRebalancer());
+    stripes = resources.add(stripes());
+    snapshots = data.replica.map(present -> resources.add(snapshots(present), data.folder.index()));
+    garbageCollector = resources.add(garbageCollector(runningReads));
+    transitions = transitions();
+    rules = new DocumentRules(data.index, config.tiering());
+    lifecycle =
+        resources.add(
+            new LifecycleWorker(data.index, rules, transitions, clock, config.lifecycle(), meters));
+    reencodings =
+        resources.add(
+            new ReencodingWorker(data.index, transitions, clock, config.lifecycle(), meters));
+    accesses =
+        resources.add(new AccessRecorder(data.index, config.lifecycle().day(), clock, meters));
+  }
+
+  /**
+   * @param isClockTrusted lifecycle rules and garbage collection delete by age, and wait for that
+   */
+  void start(BooleanSupplier isClockTrusted) {
+    scrubber.start();
+    diskFailover.start();
+    rebalancer.start();
+    stripeRebalancer.start();
+    snapshots.ifPresent(IndexSnapshots::start);
+    BooleanSupplier mayDelete =
+        () -> isBackgroundLeader.getAsBoolean() && isClockTrusted.getAsBoolean();
+    garbageCollector.start(mayDelete);
+    lifecycle.start(mayDelete);
+    reencodings.start(isBackgroundLeader);
+    accesses.start();
+  }
+
+  private BooleanSupplier backgroundLeader() {
+    var backgroundLeader =
+        resources.add(
+            BackgroundLeader.start(
+                data.index, BackgroundLeader.LEASE, data.creationTimes::setGcWatermark, meters));
+    return backgroundLeader::isHeld;
+  }
+
+  private Scrubber scrubber() throws IOException {
+    return Scrubber.open(
+        new RealDiskFiles(data.folder.scrubber()),
+        data.map,
+        data.disks,
+        data.index,
+        // Without a replica in this process, there are no files to scrub.
+        data.replica.<IndexInspector>map(present -> present).orElse(NO_REPLICA),
+        config.repair(),
+        config.scrub(),
+        traffic,
+        isBackgroundLeader,
+        clock,
+        meters);
+  }
+
+  private DiskFailover diskFailover() {
+    return new DiskFailover(
+        data.map,
+        data.disks::disk,
+        id -> data.disks.status(id).fault(),
+        isBackgroundLeader,
+        data::connectJoinedNodes,
+        () -> scrubber.check().request(),
+        config.repair(),
+        config.rebalance().internal().pollInterval());
+  }
+
+  private Rebalancer rebalancer() {
+    return new Rebalancer(
+        data.map,
+        data.disks::disk,
+        this::areDisksNeeded,
+        loss -> scrubber.repair().report(loss),
+        isBackgroundLeader,
+        clock,
+        config.rebalance(),
+        meters);
+  }
+
+  private StripeRebalancer stripeRebalancer() {
+    return new StripeRebalancer(
+        data.map,
+        data.disks::disk,
+        data.index,
+        this::areDisksNeeded,
+        loss -> scrubber.repair().report(loss),
+        isBackgroundLeader,
+        data.creationTimes,
+        config.rebalance(),
+        meters);
+  }
+
+  /** Returns true if clients or urgent repairs need the disks more than rebalancing does. */
+  private boolean areDisksNeeded() {
+    return scrubber.clientsAreBusy() || scrubber.repair().isUrgent();
+  }
+
+  private StripeStore stripes() {
+    return new StripeStore(
+        config.stripes(),
+        data.cipher,
+        data.map,
+        data.disks::disk,
+        data.creationTimes,
+        ThreadLocalRandom::current,
+        scrubber,
+        traffic,
+        meters);
+  }
+
+  private IndexSnapshots snapshots(SelfRepairingIndex present) {
+    return new IndexSnapshots(
+        data.folder.indexCopy(),
+        present,
+        data.index,
+        new IndexSnapshots.Storage(
+            stripes,
+            StorageClasses.STANDARD,
+            () -> data.classes.kind(StorageClasses.STANDARD).scheme(),
+            this::newContentId),
+        data.folder.cluster(),
+        config.snapshots(),
+        clock,
+        meters);
+  }
+
+  private GarbageCollector garbageCollector(Supplier<RunningReads> runningReads) {
+    return new GarbageCollector(
+        data.index,
+        stripes,
+        snapshots
+            .filter(_ -> data.nodes.isEmpty())
+            .<GarbageCollector.EarlyErasure>map(
+                present -> new NearlyFullDisks(this::diskStates, data.index, present, runningReads))
+            .orElse(GarbageCollector.EarlyErasure.NONE),
+        clock,
+        config.garbageCollection(),
+        data.creationTimes::setGcWatermark,
+        meters);
+  }
+
+  private List<DiskStatus> diskStates() {
+    return data.map.get().disks().stream().map(place -> data.disks.status(place.disk())).toList();
+  }
+
+  private TransitionWorker transitions() {
+    return new TransitionWorker(
+        data.index,
+        stripes,
+        data.classes.longTermKinds(),
+        data.map,
+        this::newContentId,
+        scrubber::clientsAreBusy,
+        config.lifecycle());
+  }
+
+  private long newContentId() {
+    return random.nextLong() & Long.MAX_VALUE;
+  }
+}

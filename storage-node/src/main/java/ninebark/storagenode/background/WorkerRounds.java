@@ -1,0 +1,77 @@
+package ninebark.storagenode.background;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the rounds of a worker and records their outcome. A failed round is logged, and does not end
+ * the worker. Most workers use it through {@link BackgroundLoop}.
+ *
+ * <p>Threads: one runs the rounds; any may read the status.
+ */
+public final class WorkerRounds implements Worker {
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerRounds.class);
+
+  private final String name;
+  private final BooleanSupplier isClosing;
+  private volatile State state = new State(0, 0, 0, Optional.empty());
+
+  private record State(
+      long roundCount, long failedCount, long failingSinceNanos, Optional<String> reason) {}
+
+  /** The work of one round. */
+  @FunctionalInterface
+  public interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /**
+   * @param isClosing returns true once the worker is stopped, which makes reads and writes fail
+   */
+  public WorkerRounds(String name, BooleanSupplier isClosing) {
+    this.name = name;
+    this.isClosing = isClosing;
+  }
+
+  /** Runs one round, and returns true if it has succeeded. */
+  public boolean attempt(Step round) throws InterruptedException {
+    try {
+      round.run();
+      state = new State(state.roundCount + 1, state.failedCount, 0, Optional.empty());
+      return true;
+    } catch (IOException failure) {
+      if (!isClosing.getAsBoolean()) {
+        var reason = Objects.requireNonNullElse(failure.getMessage(), "input or output failed");
+        record(reason);
+        LOG.warn("{}: failed, and is retried: {}", name, reason);
+      }
+    } catch (RuntimeException bug) {
+      record("internal error");
+      LOG.error("{}: internal error", name, bug);
+    }
+    return false;
+  }
+
+  private void record(String reason) {
+    long since = state.reason.isPresent() ? state.failingSinceNanos : System.nanoTime();
+    state = new State(state.roundCount + 1, state.failedCount + 1, since, Optional.of(reason));
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public Status status() {
+    var now = state;
+    long seconds = Duration.ofNanos(System.nanoTime() - now.failingSinceNanos).toSeconds();
+    return new Status(
+        now.roundCount, now.failedCount, now.reason.map(reason -> new Failure(seconds, reason)));
+  }
+}
