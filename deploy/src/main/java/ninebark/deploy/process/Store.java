@@ -53,7 +53,7 @@ public final class Store implements AutoCloseable {
    * @param name of the process in traces and audit logs
    * @param random secure, because the ids of uploads must not be guessed
    */
-  record Process(
+  record Inputs(
       String name,
       NinebarkConfig config,
       Map<String, String> environment,
@@ -99,8 +99,8 @@ public final class Store implements AutoCloseable {
     drainTimeout = config.drainTimeout();
     var meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var name = membership.map(ClusterIdentity::node).orElse("ninebark");
-    var process =
-        new Process(
+    var inputs =
+        new Inputs(
             name,
             config,
             environment,
@@ -112,10 +112,10 @@ public final class Store implements AutoCloseable {
     try {
       ProcessMetrics.bind(meters, membership);
       resources.add(meters::close);
-      data = new StoreData(process, membership, panic);
-      var workers = new StoreWorkers(process, data, this::runningReads);
-      s3 = new StoreGateway(process, data, workers, () -> drainTimeout);
-      admin = new StoreAdmin(process, data, workers, s3);
+      data = new StoreData(inputs, membership, panic);
+      var workers = new StoreWorkers(inputs, data, this::runningReads);
+      s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
+      admin = new StoreAdmin(inputs, data, workers, s3);
 
       workers.start(admin.status::isClockTrusted);
       s3.start(workers.isBackgroundLeader);

@@ -88,12 +88,12 @@ final class StoreAdmin {
   final StatusCollector status;
   final HttpServer listener;
 
-  StoreAdmin(Store.Process process, StoreData data, StoreWorkers workers, StoreGateway s3)
+  StoreAdmin(Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3)
       throws IOException, ConfigException {
-    config = process.config();
-    clock = process.clock();
-    meters = process.meters();
-    resources = process.resources();
+    config = inputs.config();
+    clock = inputs.clock();
+    meters = inputs.meters();
+    resources = inputs.resources();
     this.data = data;
     this.workers = workers;
     this.s3 = s3;
@@ -118,8 +118,8 @@ final class StoreAdmin {
     resources.workers().bind(meters);
     listener =
         listener(
-            pages(process.environment()),
-            MetricsToken.obtain(process.environment(), data.folder.root(), data.rootKeys));
+            pages(inputs.environment()),
+            MetricsToken.obtain(inputs.environment(), data.folder.root(), data.rootKeys));
     gateway.minio().setReport(new ServerReport(status, this::reasonsNotReady, Version.ofBuild()));
     resources.add(() -> listener.close(Duration.ZERO));
     resources.add(localServer().publish());

@@ -89,13 +89,13 @@ final class StoreData {
   final JoiningDisks joiningDisks;
   final StripeClock creationTimes;
 
-  StoreData(Store.Process process, Optional<ClusterIdentity> membership, Consumer<Throwable> panic)
+  StoreData(Store.Inputs inputs, Optional<ClusterIdentity> membership, Consumer<Throwable> panic)
       throws IOException, ConfigException {
-    config = process.config();
-    clock = process.clock();
-    meters = process.meters();
-    resources = process.resources();
-    var environment = process.environment();
+    config = inputs.config();
+    clock = inputs.clock();
+    meters = inputs.meters();
+    resources = inputs.resources();
+    var environment = inputs.environment();
     folder =
         resources.add(
             membership.isPresent()

@@ -56,12 +56,12 @@ final class StoreGateway {
    * @param drainTimeout returns the time for running requests when the store is closed
    */
   StoreGateway(
-      Store.Process process, StoreData data, StoreWorkers workers, Supplier<Duration> drainTimeout)
+      Store.Inputs inputs, StoreData data, StoreWorkers workers, Supplier<Duration> drainTimeout)
       throws IOException {
-    config = process.config();
-    clock = process.clock();
-    meters = process.meters();
-    resources = process.resources();
+    config = inputs.config();
+    clock = inputs.clock();
+    meters = inputs.meters();
+    resources = inputs.resources();
     this.data = data;
     var md5 = resources.add(Md5Service.start(MD5_WORKERS));
     certificates = ListenerCertificates.open(config.tls(), meters);
@@ -81,10 +81,10 @@ final class StoreGateway {
             md5::open,
             config.lifecycle().day(),
             workers.accesses::recordRead,
-            process.random(),
+            inputs.random(),
             clock,
             workers.traffic,
-            resources.add(TraceExport.start(config.traces(), process.name(), Version.ofBuild())),
+            resources.add(TraceExport.start(config.traces(), inputs.name(), Version.ofBuild())),
             audit,
             meters);
     resources.addWorkers(gateway);
@@ -105,7 +105,7 @@ final class StoreGateway {
                 copiedIdentities,
                 data::isRootKeySaved,
                 clock));
-    auditCopies = auditCopies(process.name());
+    auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
     data.shareSecrets();
   }

@@ -64,13 +64,13 @@ final class StoreWorkers {
   /**
    * @param runningReads those of the gateway; not called before {@link #start}
    */
-  StoreWorkers(Store.Process process, StoreData data, Supplier<RunningReads> runningReads)
+  StoreWorkers(Store.Inputs inputs, StoreData data, Supplier<RunningReads> runningReads)
       throws IOException {
-    config = process.config();
-    clock = process.clock();
-    meters = process.meters();
-    resources = process.resources();
-    random = process.random();
+    config = inputs.config();
+    clock = inputs.clock();
+    meters = inputs.meters();
+    resources = inputs.resources();
+    random = inputs.random();
     this.data = data;
     isBackgroundLeader = data.replicas.isPresent() ? backgroundLeader() : () -> true;
     scrubber = resources.add(scrubber(), data.folder.index());
