@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
       BenchCeiling.Index.class,
       BenchCeiling.All.class
     })
-public final class Bench implements Callable<Integer> {
+public class Bench implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   @Override

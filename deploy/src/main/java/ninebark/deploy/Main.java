@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import ninebark.bench.Bench;
 import ninebark.deploy.admin.audit.AuditCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.cluster.ClusterCommand;
@@ -75,7 +74,7 @@ public final class Main implements Runnable {
           ReplicateCommand.class,
           RestoreCommand.class,
           StatusCommand.class,
-          Bench.class,
+          BenchCommand.class,
           DurabilityCommand.class,
           AvailabilityCommand.class,
           LabCommand.class,

@@ -63,8 +63,7 @@ import picocli.CommandLine.Spec;
           + " by",
       "                                             the first start and stored in DIR/credentials",
       "  MINIO_...                                  variables of MinIO, see deploy/docs/start/MINIO.md",
-      "  NINEBARK_ROOT_KEY                          key that encrypts all data, instead of the file"
-          + " root.key",
+      "  NINEBARK_ROOT_KEY                          key that encrypts all data, instead of root.key",
       "  NINEBARK_METRICS_TOKEN                     token for metrics, instead of the file"
           + " metrics.token",
       "  NINEBARK_JAVA_OPTS                         more flags for the JVM",

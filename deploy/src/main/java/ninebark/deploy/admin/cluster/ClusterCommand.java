@@ -19,7 +19,6 @@ import picocli.CommandLine.Parameters;
       "The first start creates the processes' certificates. Use such a cluster to see how Ninebark",
       "handles failures. It does not protect data, because everything is on one machine."
     },
-    subcommands = ClusterBench.class,
     synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand extends CommandGroup {
   static final class Folder {
