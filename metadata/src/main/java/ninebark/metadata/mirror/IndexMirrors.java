@@ -755,11 +755,14 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
         .start(
             () -> {
               try {
-                Files.createDirectories(mirrorFolder(disk));
+                Mirror.createFolder(mirrorFolder(disk));
                 next.write(mirrorFolder(disk).resolve(SET_FILE));
                 stored.run();
               } catch (IOException offline) {
-                LOG.warn("disk {} cannot store the set of index mirrors", disk.disk(), offline);
+                LOG.warn(
+                    "disk {} cannot store the set of index mirrors: {}",
+                    disk.disk(),
+                    offline.getMessage());
               } finally {
                 storing.remove(disk.disk());
                 ended.run();

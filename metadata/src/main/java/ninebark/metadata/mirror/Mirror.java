@@ -3,6 +3,7 @@ package ninebark.metadata.mirror;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -110,9 +111,24 @@ final class Mirror implements AutoCloseable {
     return sharesDevice;
   }
 
+  /**
+   * Creates the folder of a mirror on its disk. The drive may have gone a moment ago. A folder in
+   * its place would be on another device, and would keep the drive from returning.
+   */
+  static void createFolder(Path folder) throws IOException {
+    if (!Files.exists(folder.resolveSibling("identity"))) {
+      throw new IOException(folder.getParent() + ": found no disk");
+    }
+    try {
+      Files.createDirectory(folder);
+    } catch (FileAlreadyExistsException _) {
+      // The set and the mirror share the folder.
+    }
+  }
+
   private void open(boolean isNew) throws IOException {
     if (isNew) {
-      Files.createDirectories(folder);
+      createFolder(folder);
       discard(folder);
     }
     long bytes = 0;
@@ -298,7 +314,7 @@ final class Mirror implements AutoCloseable {
     var before = bases(folder).reversed().stream().findFirst();
     try {
       rows.copy(checkpoint);
-      copy(checkpoint, incomplete, before);
+      copy(checkpoint, Files.createDirectory(incomplete), before);
     } finally {
       Folders.delete(checkpoint);
     }
@@ -328,7 +344,6 @@ final class Mirror implements AutoCloseable {
 
   /** Copies files and syncs them. Unchanged ones are linked, because tables are immutable. */
   private static void copy(Path from, Path into, Optional<Path> before) throws IOException {
-    Files.createDirectories(into);
     try (var files = Files.newDirectoryStream(from)) {
       for (var file : files) {
         var target = into.resolve(file.getFileName());
@@ -409,7 +424,7 @@ final class Mirror implements AutoCloseable {
 
   /** Copies the base into a new folder. */
   static void restoreBase(Path folder, Path rows) throws IOException {
-    copy(requireBase(folder), rows, Optional.empty());
+    copy(requireBase(folder), Files.createDirectories(rows), Optional.empty());
   }
 
   /** Deletes the log and all bases. Their space is free then. */

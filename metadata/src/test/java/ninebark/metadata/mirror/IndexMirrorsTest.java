@@ -51,6 +51,9 @@ class IndexMirrorsTest {
   /** Names of the disks that are on the drive of the replica. */
   private Set<String> sharing = Set.of();
 
+  /** Disks that are listed although their folders are gone. */
+  private List<DiskLocation> absent = List.of();
+
   @AfterEach
   void closeMemory() {
     memory.close();
@@ -58,7 +61,7 @@ class IndexMirrorsTest {
 
   /** Returns the disks whose folders exist. */
   private List<DiskLocation> disks() {
-    var found = new ArrayList<DiskLocation>();
+    var found = new ArrayList<>(absent);
     for (int i = 1; i <= 4; i++) {
       var disk = folder.resolve("d" + i);
       if (Files.exists(disk)) {
@@ -76,6 +79,9 @@ class IndexMirrorsTest {
   private void insert(String... names) throws IOException {
     for (var name : names) {
       Files.createDirectories(folder.resolve(name));
+      if (name.matches("d\\d")) {
+        Files.writeString(folder.resolve(name).resolve("identity"), name);
+      }
     }
   }
 
@@ -200,6 +206,23 @@ class IndexMirrorsTest {
     } catch (IOException expected) {
       // The rows cannot be flushed into a folder that is gone.
     }
+  }
+
+  /** The list of disks is some seconds behind, so it still has a drive that has just gone. */
+  @Test
+  void nothing_is_written_in_the_place_of_a_drive_that_is_gone() throws Exception {
+    insert("d1", "d2");
+    var mountPoint = Files.createDirectory(folder.resolve("d3"));
+    var gone = folder.resolve("d4");
+    absent =
+        List.of(
+            new DiskLocation(new DiskId(new UUID(0, 4)), "node", "node", "az", 1)
+                .withDrive(new Drive(gone.toString(), "", "", "serial-4")));
+    try (var running = start()) {
+      running.awaitMirrors(2);
+    }
+    assertThat(gone).doesNotExist();
+    assertThat(mountPoint).isEmptyDirectory();
   }
 
   @Test
