@@ -257,6 +257,10 @@ public abstract class BenchStores implements Callable<Integer> {
         }
         var run = run(column.store(), round == 0 ? "warm-up" : "round " + round, arguments);
         if (round > 0) {
+          if (run.total().count() == 0) {
+            throw new IOException(
+                column.store().name() + ": no request ended in a round; raise --duration");
+          }
           column.runs().computeIfAbsent(load, _ -> new ArrayList<>()).add(run);
         }
       }
