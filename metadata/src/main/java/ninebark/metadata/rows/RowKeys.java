@@ -212,11 +212,6 @@ public final class RowKeys {
         .array();
   }
 
-  /** Returns the group of {@link #takenPartition}. */
-  public static UUID takenGroupOf(byte[] key) {
-    return submitterOf(key);
-  }
-
   public static byte[] trimPositions() {
     return ascii("X");
   }

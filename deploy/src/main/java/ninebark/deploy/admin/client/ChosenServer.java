@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.deploy.setup.credentials.AwsKeys;
 import ninebark.gateway.client.AdminConnection;
+import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.ClientKey;
 
 /**

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.lifecycle.NextAction;
+import ninebark.storagenode.placement.FewestFailures;
 import ninebark.storagenode.units.Amounts;
 
 /**

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.buckets.BucketPatterns;
 import ninebark.deploy.admin.client.ChosenServer;
-import ninebark.deploy.setup.credentials.AwsKeys;
+import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.client.StoreAddress;

@@ -11,7 +11,7 @@ import ninebark.deploy.admin.buckets.BucketPatterns;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.admin.client.RefusedException;
-import ninebark.deploy.setup.credentials.AwsKeys;
+import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.remote.replication.OtherStore;
 import ninebark.gateway.s3.targets.Bandwidth;

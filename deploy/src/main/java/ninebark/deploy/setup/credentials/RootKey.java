@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import ninebark.gateway.client.KeyService;
+import ninebark.gateway.client.KeyServiceConfig;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.file.Folders;

@@ -1,4 +1,4 @@
-package ninebark.deploy.admin.explain;
+package ninebark.storagenode.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
-import ninebark.deploy.admin.explain.FewestFailures.Holders;
+import ninebark.storagenode.placement.FewestFailures.Holders;
 import org.junit.jupiter.api.Test;
 
 class FewestFailuresTest {

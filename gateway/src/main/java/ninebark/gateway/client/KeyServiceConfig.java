@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.credentials;
+package ninebark.gateway.client;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ public record KeyServiceConfig(
     return URI.create(endpoint).resolve(path);
   }
 
-  Duration longestOutage() {
+  public Duration longestOutage() {
     return outageLimit.orElse(DEFAULT_OUTAGE_LIMIT);
   }
 }

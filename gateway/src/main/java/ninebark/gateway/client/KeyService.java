@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.credentials;
+package ninebark.gateway.client;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -32,7 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @see <a href="https://docs.aws.amazon.com/kms/latest/APIReference/API_Decrypt.html">AWS KMS</a>
  * @see <a href="https://developer.hashicorp.com/vault/api-docs/secret/transit">Vault transit</a>
  */
-final class KeyService {
+public final class KeyService {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_RESPONSE_BYTES = 1 << 20;
   private static final String DEFAULT_REGION = "us-east-1";
@@ -45,7 +45,7 @@ final class KeyService {
   private final Map<String, String> environment;
   private final WebClient client;
 
-  KeyService(KeyServiceConfig config, Map<String, String> environment) throws IOException {
+  public KeyService(KeyServiceConfig config, Map<String, String> environment) throws IOException {
     this.config = config;
     this.environment = environment;
     var tls =
@@ -65,12 +65,12 @@ final class KeyService {
     }
   }
 
-  KeyServiceConfig config() {
+  public KeyServiceConfig config() {
     return config;
   }
 
   /** Encrypts a text. The result has no spaces. */
-  String encrypt(String text) throws IOException {
+  public String encrypt(String text) throws IOException {
     var plaintext = Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.US_ASCII));
     return switch (config.protocol()) {
       case AWS_KMS ->
@@ -87,7 +87,7 @@ final class KeyService {
    *
    * @throws IOException if the service is offline or refuses
    */
-  String decrypt(String encrypted) throws IOException {
+  public String decrypt(String encrypted) throws IOException {
     var plaintext =
         switch (config.protocol()) {
           case AWS_KMS ->

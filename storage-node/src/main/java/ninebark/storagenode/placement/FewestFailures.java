@@ -1,4 +1,4 @@
-package ninebark.deploy.admin.explain;
+package ninebark.storagenode.placement;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,16 +17,16 @@ import java.util.TreeSet;
  * @param sets all sets of that size in order, up to a limit
  * @param complete true if there are no further sets
  */
-record FewestFailures(int count, List<Set<String>> sets, boolean complete) {
+public record FewestFailures(int count, List<Set<String>> sets, boolean complete) {
   private static final int MAX_SETS = 20;
 
   /**
    * The holder of each shard of one stripe, and the shards that can be lost; negative if it is
    * lost.
    */
-  record Holders(List<String> holders, int remainingRedundancy) {}
+  public record Holders(List<String> holders, int remainingRedundancy) {}
 
-  static FewestFailures of(List<Holders> stripes) {
+  public static FewestFailures of(List<Holders> stripes) {
     if (stripes.isEmpty()) {
       throw new IllegalArgumentException("expected at least one stripe");
     }

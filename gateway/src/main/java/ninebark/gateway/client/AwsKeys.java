@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.credentials;
+package ninebark.gateway.client;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.gateway.client.ClientKey;
 
 /**
  * Finds access keys where the AWS CLI has them: in the environment, then in the files of profiles.
