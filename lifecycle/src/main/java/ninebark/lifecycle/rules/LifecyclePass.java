@@ -184,12 +184,17 @@ final class LifecyclePass {
         implements Task {}
   }
 
-  private List<Task> dueVersions(List<LifecycleCandidate> page, Instant now) {
+  private List<Task> dueVersions(List<LifecycleCandidate> page, Instant now) throws IOException {
+    var backlog = ReplicationBacklog.read(index, bucket);
     var tasks = new ArrayList<Task>();
     for (var version : page) {
       switch (rules.evaluate(version, transitions.classOrder(), config.day(), now)) {
         case LifecycleDecision.Keep(var _) -> {}
-        case LifecycleDecision.Act(var due) -> tasks.add(task(version, due));
+        case LifecycleDecision.Act(var due) -> {
+          if (!backlog.contains(version)) {
+            tasks.add(task(version, due));
+          }
+        }
       }
     }
     return tasks;

@@ -19,18 +19,23 @@ import ninebark.lifecycle.rules.LifecyclePreview.Horizon;
 import ninebark.lifecycle.rules.LifecyclePreview.Tally;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.Change;
+import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Index;
+import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleProgress.Stage;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.lifecycle.ClassOrder;
@@ -347,5 +352,49 @@ class LifecycleWorkerTest {
     assertThat(forecast.versionCount()).isEqualTo(21);
     assertThat(objects("bucket")).isEqualTo(30);
     assertThat(index.query(new Query.FindLifecycleProgress(bucket("bucket").id()))).isEmpty();
+  }
+
+  @Test
+  void a_version_expires_only_after_it_was_replicated() throws IOException {
+    create("source", 0);
+    var id = bucket("source").id();
+    index.submit(new Command.SetVersioning(id, Versioning.ENABLED));
+    var target = ChangeFeed.REPLICATION + "other";
+    index.submit(new Command.SetReplication(id, "rules", Set.of(target), Set.of()));
+    for (var key : List.of("completed", "failed", "pending")) {
+      put("source", key);
+      now = now.plusSeconds(1);
+    }
+    index.submit(new Command.SaveReceived(0, id, Map.of(target, 2L)));
+    reportFailure(id, target, Optional.of(new Change.Detail.NotReplicated("", target, now, "why")));
+    books.put("day", book(rule("all", "", 1)));
+    rules("source", "day");
+
+    assertThat(keysTwoDaysLater(id)).containsExactly("failed", "pending");
+    index.submit(new Command.SetReplication(id, "rules", Set.of(target), Set.of(target)));
+    reportFailure(id, target, Optional.empty());
+    assertThat(keysTwoDaysLater(id)).as("during a resync").containsExactly("failed", "pending");
+    long last = index.query(new Query.FindFeeds(id)).getFirst().last();
+    index.submit(new Command.SaveReceived(0, id, Map.of(target, last), true));
+    assertThat(keysTwoDaysLater(id)).isEmpty();
+  }
+
+  private void reportFailure(
+      BucketId id, String target, Optional<Change.Detail.NotReplicated> why) {
+    var version = VersionSelector.CURRENT;
+    index.submit(new Command.ReportReplication(id, new ObjectKey("failed"), version, target, why));
+  }
+
+  private List<String> keysTwoDaysLater(BucketId id) throws IOException {
+    now = now.plus(DAY.multipliedBy(2));
+    takeTurns(worker(index));
+    return index
+        .query(new Query.ListLifecycleCandidates(id, "", Optional.empty(), 10))
+        .versions()
+        .stream()
+        .filter(version -> version.status() instanceof LifecycleCandidate.Status.Current)
+        .filter(version -> version.kind() instanceof LifecycleCandidate.Kind.Stored)
+        .map(version -> version.key().value())
+        .toList();
   }
 }
