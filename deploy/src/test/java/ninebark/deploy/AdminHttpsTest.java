@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.function.Function;
 import ninebark.deploy.admin.client.AdminClient;
+import ninebark.gateway.client.AdminConnection;
 import ninebark.gateway.client.ClientKey;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ProcessRole;
@@ -53,6 +58,7 @@ class AdminHttpsTest {
       assertThatThrownBy(() -> status(endpoint, Optional.empty(), ROOT))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("--ca");
+      assertConcurrentRequestsFollowRedirect(URI.create("http://" + store.admin()));
       var stranger = new ClientKey("STRANGER", "unknown secret", Optional.empty());
       assertThatThrownBy(() -> status(endpoint, Optional.of(authority.certificateFile()), stranger))
           .isInstanceOf(IOException.class)
@@ -63,5 +69,25 @@ class AdminHttpsTest {
   private static String status(URI endpoint, Optional<Path> authority, ClientKey key)
       throws Exception {
     return new AdminClient(endpoint, authority, () -> key).query("/status", Map.of());
+  }
+
+  /** The second request ends while the first is on its way, as those of a backlog do. */
+  private static void assertConcurrentRequestsFollowRedirect(URI plain) throws Exception {
+    try (var connection = AdminConnection.open(plain, Optional.empty())) {
+      Function<URI, HttpRequest.Builder> request =
+          endpoint -> HttpRequest.newBuilder(endpoint.resolve("/status"));
+      var timeout = Duration.ofMinutes(1);
+      var second =
+          new FutureTask<>(() -> connection.send(request, timeout, BodyHandlers.discarding()));
+      var first =
+          connection.send(
+              endpoint -> {
+                second.run();
+                return request.apply(endpoint);
+              },
+              timeout,
+              BodyHandlers.discarding());
+      assertThat(first.statusCode()).isEqualTo(second.get().statusCode()).isNotEqualTo(308);
+    }
   }
 }

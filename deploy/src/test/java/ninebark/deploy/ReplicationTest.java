@@ -258,6 +258,7 @@ class ReplicationTest {
             here.headObject(r -> r.bucket(BUCKET).key("archived")).replicationStatus()
                 == ReplicationStatus.FAILED);
     Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+    assertThat(Main.run("status", "--admin", first.admin())).as("needs attention").isEqualTo(3);
   }
 
   private static void retain(S3Client s3, Optional<Instant> until) {

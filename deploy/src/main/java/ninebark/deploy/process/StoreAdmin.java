@@ -254,6 +254,7 @@ final class StoreAdmin {
                     .flatMap(List::stream)
                     .toList(),
             gateway::refusedDeliveries,
+            s3.copiedBuckets::failedVersionCount,
             failedCommands,
             resources.workers()),
         clock,

@@ -84,8 +84,10 @@ public final class AdminConnection implements AutoCloseable {
       HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
     try {
-      var response = client.send(request.apply(endpoint), timeout, body);
-      if (response.statusCode() != PERMANENT_REDIRECT || !endpoint.getScheme().equals("http")) {
+      // A concurrent request may change the endpoint before this one is redirected.
+      var used = endpoint;
+      var response = client.send(request.apply(used), timeout, body);
+      if (response.statusCode() != PERMANENT_REDIRECT || !used.getScheme().equals("http")) {
         return response;
       }
       endpoint = URI.create("https://" + endpoint.getRawAuthority());

@@ -212,6 +212,11 @@ enum FindingText {
       "changes of {bucket photos} are not copied to {arn:minio:replication::other-9000:photos}"
           + " since {5 min}: {connection refused}{}",
       "repair the connection or the other store; all changes are copied then"),
+  VERSIONS_NOT_REPLICATED(
+      Level.WARNING,
+      "{3 versions are} missing at a second site or in a backup, with the status FAILED",
+      "see which buckets: 'ninebark replicate status'; remove the cause that the log names, then"
+          + " run 'ninebark replicate start' again"),
   DELIVERY_REFUSED(
       Level.WARNING,
       "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",

@@ -288,6 +288,11 @@ final class Findings {
             .collect(Collectors.partitioningBy(each -> ChangeFeed.isReplication(each.consumer())));
     unsent(unsent.get(false), FindingText.NOTIFICATIONS_FAIL);
     unsent(unsent.get(true), FindingText.REPLICATION_FAILS);
+    if (trouble.unreplicatedCount() > 0) {
+      report(
+          FindingText.VERSIONS_NOT_REPLICATED,
+          Amounts.count(trouble.unreplicatedCount(), "version is", "versions are"));
+    }
     trouble.refused().stream()
         .findFirst()
         .ifPresent(

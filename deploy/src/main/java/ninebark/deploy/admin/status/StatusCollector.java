@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -89,6 +90,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param uncopiedAudit returns why the audit log cannot be copied, for each place where it fails
    * @param unsent returns the receivers of notifications and replicas that do not accept them
    * @param refused returns the access logs and inventories that their target buckets refuse
+   * @param unreplicated returns the number of versions whose replication has failed
    */
   public record Sources(
       CurrentClusterMap map,
@@ -115,6 +117,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<String>> uncopiedAudit,
       Supplier<List<ChangeSender.Failure>> unsent,
       Supplier<List<String>> refused,
+      LongSupplier unreplicated,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
 
@@ -418,6 +421,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.refused().get(),
         migrating,
         sources.partitions().get(),
+        sources.unreplicated().getAsLong(),
         sources.failedCommands().newest(),
         sources.workers().statuses());
   }

@@ -85,6 +85,7 @@ record StatusSnapshot(
    * @param refused access logs and inventories that their target buckets refuse
    * @param migrating buckets whose migration from another store is not finished
    * @param partitions those of the index; none in a single server
+   * @param unreplicatedCount versions whose replication has failed
    * @param workers the background workers of this process, by name
    */
   record Trouble(
@@ -100,6 +101,7 @@ record StatusSnapshot(
       List<String> refused,
       List<String> migrating,
       List<PartitionList.Row> partitions,
+      long unreplicatedCount,
       FailedCommandMonitor.Count failedCommands,
       SortedMap<String, Worker.Status> workers) {
     static final Trouble NONE =
@@ -116,6 +118,7 @@ record StatusSnapshot(
             List.of(),
             List.of(),
             List.of(),
+            0,
             FailedCommandMonitor.Count.NONE,
             Collections.emptySortedMap());
 

@@ -95,6 +95,7 @@ class StatusEvaluationTest {
         all.refused,
         List.of(),
         all.partitions,
+        0,
         all.failedCommands,
         all.workers);
   }

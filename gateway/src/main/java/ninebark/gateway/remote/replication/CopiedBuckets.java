@@ -125,6 +125,15 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
     }
   }
 
+  /** Returns the number of versions whose replication has failed; 0 if the index is offline. */
+  public long failedVersionCount() {
+    try {
+      return CopyReports.read(index).refused().values().stream().mapToLong(count -> count).sum();
+    } catch (IOException offline) {
+      return 0;
+    }
+  }
+
   private Duration run() throws IOException, InterruptedException {
     boolean isSoon = true;
     var began = clock.instant();
