@@ -297,7 +297,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   private void deleteIfUnused() throws IOException {
     if (mergedNanos.isPresent()) {
-      var referralTime = server.limits().submitTimeout().multipliedBy(REFERRAL_FACTOR);
+      var referralTime = server.options().limits().submitTimeout().multipliedBy(REFERRAL_FACTOR);
       if (System.nanoTime() - mergedNanos.getAsLong() > referralTime.toNanos()) {
         delete("was merged");
       }

@@ -18,7 +18,6 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.InvitationFormat;
 import ninebark.metadata.rocks.AppliedPosition;
-import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RecordRow;
@@ -100,8 +99,8 @@ final class Partitions implements IndexInspector, AutoCloseable {
   }
 
   /** Completes a split that was the last applied entry before a crash, or of a snapshot. */
-  void complete(RocksRowStore rows) throws IOException {
-    var split = rows.live().get(Family.SYSTEM, RowKeys.SPLIT_POSITION);
+  void complete(ReplicaRows rows) throws IOException {
+    var split = rows.store().live().get(Family.SYSTEM, RowKeys.SPLIT_POSITION);
     if (split.isEmpty()) {
       return;
     }
@@ -122,16 +121,19 @@ final class Partitions implements IndexInspector, AutoCloseable {
    *
    * @return complete when its folder is durable. After a failure, the rows are never flushed again
    */
-  CompletableFuture<Void> create(RocksRowStore rows) throws IOException {
+  CompletableFuture<Void> create(ReplicaRows rows) throws IOException {
     observer.completed(Step.APPLIED);
-    var row = rows.live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
+    var row = rows.store().live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
     var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
-    return rows.copyInBackground(
-        copy -> {
-          if (folders.create(created, copy) && server.isPresent()) {
-            Thread.ofPlatform().name("index-partition").start(() -> startCreated(created.group()));
-          }
-        });
+    return rows.store()
+        .copyInBackground(
+            copy -> {
+              if (folders.create(created, copy) && server.isPresent()) {
+                Thread.ofPlatform()
+                    .name("index-partition")
+                    .start(() -> startCreated(created.group()));
+              }
+            });
   }
 
   /**
@@ -161,7 +163,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
       start(group);
       var started = Optional.ofNullable(replicas.get(group)).flatMap(PartitionReplica::running);
       if (started.isPresent()) {
-        started.get().standIfFirstCandidate();
+        started.get().standIfFirstCandidate(server.orElseThrow().root());
       }
     } catch (IOException | RuntimeException e) {
       // The other replicas are a majority, and their leader invites this server.
@@ -236,7 +238,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
 
   private List<RaftIndex> all() {
     var all = new ArrayList<>(running());
-    all.add(server.orElseThrow().first());
+    all.add(server.orElseThrow().root());
     return all;
   }
 

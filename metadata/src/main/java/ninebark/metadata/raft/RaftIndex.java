@@ -1,7 +1,6 @@
 package ninebark.metadata.raft;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -32,6 +31,11 @@ import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.raft.ReplicaRole.DataPartition;
+import ninebark.metadata.raft.ReplicaRole.Member;
+import ninebark.metadata.raft.ReplicaRole.Peers;
+import ninebark.metadata.raft.ReplicaRole.RootPartition;
+import ninebark.metadata.raft.ReplicaRole.Standalone;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.shard.RocksMemory;
@@ -48,36 +52,17 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   /** Time after which the queries of a batch probably read from the disk. */
   private static final long QUICK_NANOS = 1_000_000;
 
-  private final IndexLimits config;
+  private final ReplicaOptions options;
   private final IndexFolder folder;
   private final ReplicaRows rows;
   private final RaftReplica replica;
-  private final Optional<IndexMirrors> mirrors;
-  private final Optional<Partitions> partitions;
-
-  /**
-   * The replica of the first partition in this process, which has the settings of buckets and
-   * identities; empty if this is it.
-   */
-  private final Optional<RaftIndex> first;
-
-  private final Optional<IndexMembers> members;
-
-  /** Asks the replicas of the first partition; shared by all in this process. */
-  private final Optional<MajorityPoll> settingsPoll;
-
-  private final Optional<LeaderCheck> leaderCheck;
-  private final Optional<LeaderClient> leaderClient;
-  private final Optional<QueryBatcher> queryBatcher;
+  private final ReplicaRole role;
   private final CommandBatcher batcher;
-
-  private final Features features;
   private final FeatureLevelGate featureGate;
 
   private final FreeSpaceGuard freeSpace;
   private final DivergenceCheck divergence;
   private final IndexMetrics metrics;
-  private final InstantSource clock;
 
   /** True unless the replica is damaged or being re-synced. */
   private volatile boolean isTrusted;
@@ -85,49 +70,36 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private volatile boolean closed;
 
   private RaftIndex(
-      IndexLimits config,
+      ReplicaOptions options,
       IndexFolder folder,
       ReplicaRows rows,
       RaftReplica replica,
-      Optional<IndexMirrors> mirrors,
-      boolean isTrusted,
-      Optional<IndexMembers> members,
-      Optional<Partitions> partitions,
-      Optional<RaftIndex> first,
-      Features features,
-      InstantSource clock,
-      MeterRegistry registry)
+      ReplicaRole role,
+      IndexMetrics metrics)
       throws IOException {
-    this.partitions = partitions;
-    this.first = first;
-    this.config = config;
+    this.options = options;
     this.folder = folder;
     this.rows = rows;
     this.replica = replica;
-    this.mirrors = mirrors;
-    this.isTrusted = isTrusted;
-    this.leaderClient = members.map(IndexMembers::client);
-    this.members = members;
-    this.settingsPoll =
-        first.isPresent()
-            ? first.get().settingsPoll
-            : leaderClient.map(client -> replica.settingsPoll(client.connections()));
-    this.leaderCheck =
-        leaderClient.map(
-            client -> replica.leaderCheck(client.connections(), first.flatMap(_ -> settingsPoll)));
-    first.ifPresent(ofFirst -> leaderClient.orElseThrow().setServers(ofFirst::peers));
-    this.features = features;
+    this.role = role;
+    this.metrics = metrics;
     // A partition may move to any server.
-    this.featureGate =
-        new FeatureLevelGate(this, first.map(RaftIndex::members).or(() -> members), features);
+    Optional<IndexMembers> servers =
+        switch (role) {
+          case Standalone _ -> Optional.empty();
+          case RootPartition root -> Optional.of(root.peers().members());
+          case DataPartition data -> Optional.of(data.root().members());
+        };
+    this.featureGate = new FeatureLevelGate(this, servers, options.features());
     this.freeSpace =
         new FreeSpaceGuard(
-            Optional.of(folder.log()), members.filter(_ -> first.isEmpty()), this::shrink);
+            Optional.of(folder.log()),
+            servers.filter(_ -> role instanceof RootPartition),
+            this::shrink);
     this.divergence = new DivergenceCheck(this, rows);
-    this.clock = clock;
-    this.metrics = new IndexMetrics(registry);
-    this.queryBatcher = leaderClient.map(link -> new QueryBatcher(link, metrics));
-    this.batcher = new CommandBatcher(config, clock, UUID.randomUUID(), this::propose, metrics);
+    this.batcher =
+        new CommandBatcher(
+            options.limits(), options.clock(), UUID.randomUUID(), this::propose, metrics);
     metrics.gauge(
         "queue.commands", "Changes that wait for a Raft entry", this, i -> i.batcher.queued());
     metrics.gauge(
@@ -183,66 +155,37 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       Consumer<Throwable> panic)
       throws IOException {
     return open(
-        path,
-        replicaMembership,
-        false,
-        config,
-        memory,
-        Features.OF_THIS_BUILD,
-        clock,
-        registry,
-        panic);
+        path, replicaMembership, false, new ReplicaOptions(config, memory, clock, registry, panic));
   }
 
   /**
-   * @param resync true to delete the rows and log and re-sync them from the other replicas: see
+   * Opens a standalone replica, or one of the root partition with this server's data partitions.
+   *
+   * @param resync true to delete the rows and log and resync them from the other replicas: see
    *     {@link ReplicaResync}
    */
   static RaftIndex open(
-      Path path,
-      ReplicaMembership replicaMembership,
-      boolean resync,
-      IndexLimits config,
-      RocksMemory memory,
-      Features features,
-      InstantSource clock,
-      MeterRegistry registry,
-      Consumer<Throwable> panic)
+      Path path, ReplicaMembership membership, boolean resync, ReplicaOptions options)
       throws IOException {
-    return open(
-        path,
-        replicaMembership,
-        resync,
-        config,
-        memory,
-        features,
-        clock,
-        registry,
-        panic,
-        _ -> {},
-        Optional.empty());
+    return open(path, membership, resync, options, Optional.empty());
   }
 
-  /**
-   * @param splits receives the steps of splits on this replica
-   * @param first the replica of the first partition in this process, for one of another partition
-   */
-  static RaftIndex open(
-      Path path,
-      ReplicaMembership replicaMembership,
-      boolean resync,
-      IndexLimits config,
-      RocksMemory memory,
-      Features features,
-      InstantSource clock,
-      MeterRegistry registry,
-      Consumer<Throwable> panic,
-      Partitions.Observer splits,
-      Optional<RaftIndex> first)
+  /** Opens a replica of a data partition beside this replica of the root partition. */
+  RaftIndex openDataPartition(Path path, ReplicaMembership membership, boolean resync)
       throws IOException {
-    var folder = IndexFolder.open(path, replicaMembership.replicaId(), replicaMembership.groupId());
+    return open(path, membership, resync, options.forDataPartition(path), Optional.of(this));
+  }
+
+  private static RaftIndex open(
+      Path path,
+      ReplicaMembership configured,
+      boolean resync,
+      ReplicaOptions options,
+      Optional<RaftIndex> root)
+      throws IOException {
+    var folder = IndexFolder.open(path, configured.replicaId(), configured.groupId());
     try {
-      requireGroup(path, folder, replicaMembership);
+      requireGroup(path, folder, configured);
       var hardState = new HardState(folder, !resync);
       hardState.check();
       if (resync) {
@@ -250,88 +193,47 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       } else if (hardState.exists() && ReplicaRows.areMissing(folder)) {
         LogInspector.requireBeginning(folder.segments());
       }
-      var rows = ReplicaRows.open(folder, memory);
+      var rows = ReplicaRows.open(folder, options.memory());
       try {
-        requireLevel(path, rows, features);
-        var inGroup = replicaMembership;
-        if (first.isPresent()) {
-          inGroup = first.get().partitions.orElseThrow().begin(folder, rows, replicaMembership);
+        requireLevel(path, rows, options.features());
+        var partitions =
+            root.isPresent() ? root.get().otherPartitions() : partitions(path, configured, options);
+        var membership = configured;
+        if (root.isPresent()) {
+          membership = partitions.orElseThrow().begin(folder, rows, configured);
           hardState.check();
         }
         long last =
             LogInspector.inspect(folder.segments(), rows.applied(), folder.installedPosition());
-        var partitions =
-            first.isPresent()
-                ? first.get().partitions
-                : partitions(path, replicaMembership, splits);
         if (partitions.isPresent()) {
-          partitions.get().complete(rows.store());
+          partitions.get().complete(rows);
         }
         var stateMachine =
             new RatisStateMachine(
-                rows, new Checkpoints(folder), hardState, replicaMembership, partitions, panic);
-        if (replicaMembership.indexMirrors().isPresent()) {
-          replicaMembership.indexMirrors().get().begin(rows, last, config.deviceTimeout(), panic);
+                rows, new Checkpoints(folder), hardState, membership, partitions, options.panic());
+        if (membership.indexMirrors().isPresent()) {
+          var mirrors = membership.indexMirrors().get();
+          mirrors.begin(rows, last, options.limits().deviceTimeout(), options.panic());
         }
         var replica =
-            first.isPresent()
-                ? first.get().replica.startBeside(folder, inGroup, hardState, stateMachine)
-                : RaftReplica.start(
-                    config, folder, replicaMembership, !resync, hardState, stateMachine);
+            root.isPresent()
+                ? root.get()
+                    .replica
+                    .startBeside(options.limits(), folder, membership, hardState, stateMachine)
+                : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
         try {
-          var index =
-              new RaftIndex(
-                  config,
-                  folder,
-                  rows,
-                  replica,
-                  replicaMembership.indexMirrors(),
-                  !resync,
-                  members(inGroup),
-                  partitions,
-                  first,
-                  features,
-                  clock,
-                  registry);
-          stateMachine.setQueryHandler(index::respond);
-          replica.serve(Kind.QUERY, index::respond);
-          replica.serve(Kind.LOOKUPS, index::respond);
-          stateMachine.setOnApplied(replica::snapshotIfDue);
-          index.featureGate.start();
-          index.freeSpace.start();
-          index.divergence.start();
-          if (partitions.isPresent() && first.isEmpty()) {
-            IndexServer.Starter starter =
-                (place, membership, again) ->
-                    open(
-                        place,
-                        membership,
-                        again,
-                        config,
-                        memory,
-                        features,
-                        clock,
-                        new SimpleMeterRegistry(),
-                        failure -> panic.accept(PartitionReplica.recordDamage(place, failure)),
-                        _ -> {},
-                        Optional.of(index));
-            index.startPartitions(
-                new IndexServer(
-                    replicaMembership.replicaId(),
-                    index,
-                    group(replicaMembership),
-                    replicaMembership.transport(),
-                    config,
-                    clock,
-                    starter));
-          }
+          var metrics = new IndexMetrics(options.registry());
+          var role = role(membership, replica, partitions, root, metrics);
+          var index = new RaftIndex(options, folder, rows, replica, role, metrics);
+          index.isTrusted = !resync;
+          index.start(stateMachine, membership);
           return index;
         } catch (IOException | RuntimeException e) {
           replica.close();
           throw e;
         }
       } catch (IOException | RuntimeException e) {
-        replicaMembership.indexMirrors().ifPresent(IndexMirrors::end);
+        configured.indexMirrors().ifPresent(IndexMirrors::end);
         rows.close();
         throw e;
       }
@@ -342,32 +244,58 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private static Optional<Partitions> partitions(
-      Path path, ReplicaMembership member, Partitions.Observer splits) throws IOException {
+      Path path, ReplicaMembership member, ReplicaOptions options) throws IOException {
     if (member instanceof ReplicaMembership.Standalone) {
       return Optional.empty();
     }
-    var folders = new PartitionFolders(path, member.replicaId(), splits);
+    var folders = new PartitionFolders(path, member.replicaId(), options.observer());
     folders.clean();
-    return Optional.of(new Partitions(folders, splits));
+    return Optional.of(new Partitions(folders, options.observer()));
   }
 
-  private void startPartitions(IndexServer server) throws IOException {
-    try {
-      partitions.orElseThrow().startAll(server);
-    } catch (IOException | RuntimeException e) {
-      partitions.orElseThrow().close();
-      throw e;
+  private static ReplicaRole role(
+      ReplicaMembership membership,
+      RaftReplica replica,
+      Optional<Partitions> partitions,
+      Optional<RaftIndex> root,
+      IndexMetrics metrics)
+      throws IOException {
+    if (membership instanceof ReplicaMembership.Standalone(var mirrors)) {
+      return new Standalone(mirrors);
     }
-    replica.serve(Kind.INVITATION, partitions.orElseThrow()::accept);
+    var members = IndexMembers.connect(membership.group(), membership.transport());
+    var connections = members.client().connections();
+    var queries = new QueryBatcher(members.client(), metrics);
+    if (root.isPresent() && root.get().role instanceof RootPartition ofRoot) {
+      members.client().setServers(root.get()::peers);
+      var check = replica.leaderCheck(connections, Optional.of(ofRoot.settingsPoll()));
+      return new DataPartition(new Peers(members, check, queries), root.get());
+    }
+    return new RootPartition(
+        new Peers(members, replica.leaderCheck(connections, Optional.empty()), queries),
+        partitions.orElseThrow(),
+        replica.settingsPoll(connections));
   }
 
-  private static IndexGroup group(ReplicaMembership replicaMembership) {
-    return switch (replicaMembership) {
-      case ReplicaMembership.Standalone _ ->
-          throw new IllegalArgumentException("a standalone replica has no group");
-      case ReplicaMembership.InitialMember(var group, var _, var _) -> group;
-      case ReplicaMembership.JoiningMember(var group, var _, var _) -> group;
-    };
+  /** Starts to serve other processes, the background work, and the data partitions. */
+  private void start(RatisStateMachine stateMachine, ReplicaMembership membership)
+      throws IOException {
+    stateMachine.setQueryHandler(this::respond);
+    replica.serve(Kind.QUERY, this::respond);
+    replica.serve(Kind.LOOKUPS, this::respond);
+    stateMachine.setOnApplied(replica::snapshotIfDue);
+    featureGate.start();
+    freeSpace.start();
+    divergence.start();
+    if (role instanceof RootPartition(var _, var partitions, var _)) {
+      try {
+        partitions.startAll(new IndexServer(membership, this, options));
+      } catch (IOException | RuntimeException e) {
+        partitions.close();
+        throw e;
+      }
+      replica.serve(Kind.INVITATION, partitions::accept);
+    }
   }
 
   /** Refuses a replica that uses features which this build does not know. */
@@ -392,23 +320,12 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     }
   }
 
-  private static Optional<IndexMembers> members(ReplicaMembership replicaMembership)
-      throws IOException {
-    return switch (replicaMembership) {
-      case ReplicaMembership.Standalone _ -> Optional.empty();
-      case ReplicaMembership.InitialMember(var group, var self, var transport) ->
-          Optional.of(IndexMembers.connect(group, transport));
-      case ReplicaMembership.JoiningMember(var group, var self, var transport) ->
-          Optional.of(IndexMembers.connect(group, transport));
-    };
-  }
-
   @Override
   public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
       throws IOException {
     for (var command : commands) {
       FreeSpaceGuard.require(command, freeSpace::fullReason);
-      if (command instanceof Command.SplitPartition && partitions.isEmpty()) {
+      if (command instanceof Command.SplitPartition && role instanceof Standalone) {
         throw new IOException("the index of a single server is not split: it has only one machine");
       }
     }
@@ -419,9 +336,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private CompletableFuture<EntryOutcome> propose(byte[] entry) {
-    return leaderClient.isEmpty() || replica.isLeader()
-        ? replica.propose(entry)
-        : leaderClient.get().propose(entry);
+    return role instanceof Member member && !replica.isLeader()
+        ? member.peers().members().client().propose(entry)
+        : replica.propose(entry);
   }
 
   @Override
@@ -439,11 +356,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private <R> R execute(Query<R> query) throws IOException {
-    if (queryBatcher.isEmpty()) {
+    if (!(role instanceof Member member)) {
       return rows.query(query);
     }
     featureGate.require(query);
-    long deadline = System.nanoTime() + config.submitTimeout().toNanos();
+    long deadline = System.nanoTime() + options.limits().submitTimeout().toNanos();
     if (replica.isLeader()) {
       try {
         return asLeader(deadline, hasSettings -> read(query, hasSettings));
@@ -451,7 +368,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         // Another replica may lead now.
       }
     }
-    return LeaderRetry.until(deadline, query, queryBatcher.get());
+    return LeaderRetry.until(deadline, query, member.peers().queries());
   }
 
   private interface Read<T> {
@@ -466,8 +383,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    * newest settings. The result includes everything that was acknowledged before this call.
    */
   private <T> T asLeader(long deadlineNanos, Read<T> read) throws IOException {
-    long known = first.map(ofFirst -> ofFirst.rows.applied().index()).orElse(0L);
-    var claim = leaderCheck.orElseThrow().begin();
+    long known = role instanceof DataPartition data ? data.root().rows.applied().index() : 0;
+    var claim = member().peers().leaderCheck().begin();
     rows.awaitApplied(claim.committedIndex(), deadlineNanos);
     T result;
     long newestOfOthers;
@@ -482,24 +399,25 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         : read.run(false);
   }
 
-  /** Reads the rows, and for a request to another than the first partition also the settings. */
+  /** Reads the rows, and in a data partition also the settings. */
   private <R> R read(Query<R> query, boolean hasSettings) throws IOException {
     if (query instanceof Query.MeasurePartition measure) {
       return typed(query, rows.query(measure).withMembers(groupMembers()));
     }
-    if (first.isEmpty() || !(query instanceof Query.ReadAccessState access)) {
-      return rows.query(query);
+    if (role instanceof DataPartition data && query instanceof Query.ReadAccessState access) {
+      return typed(
+          query, access.withObject(data.root().settings(access, hasSettings), rows::query));
     }
-    return typed(query, access.withObject(settings(access, hasSettings), rows::query));
+    return rows.query(query);
   }
 
   private Query.AccessState settings(Query.ReadAccessState access, boolean hasSettings)
       throws MovedException {
     if (hasSettings) {
       try {
-        return first.orElseThrow().rows.read(access.withoutObject());
+        return rows.read(access.withoutObject());
       } catch (IOException _) {
-        // That replica is damaged or being closed, which concerns it alone.
+        // This replica is damaged or being closed. The data partition goes on without it.
       }
     }
     throw new MovedException(Optional.empty());
@@ -550,7 +468,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return QueryResponseFormat.encode(
         query,
         isTrusted
-            ? new Response.Success<>((long) features.level())
+            ? new Response.Success<>((long) options.features().level())
             : new Response.Failure<>("this replica is damaged or being re-synced"));
   }
 
@@ -622,11 +540,11 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   /** Lets one replica of a new partition stand for election at once. */
-  void standIfFirstCandidate() throws IOException {
+  void standIfFirstCandidate(RaftIndex root) throws IOException {
     var group = IndexGroup.of(bounds().own().orElseThrow());
-    var candidate = first.flatMap(RaftIndex::leader).flatMap(group::firstCandidate);
+    var candidate = root.leader().flatMap(group::firstCandidate);
     if (candidate.orElse(folder.replica()).equals(folder.replica())) {
-      replica.standFirst(leaderClient.orElseThrow().connections());
+      replica.standFirst(members().client().connections());
     }
   }
 
@@ -642,7 +560,14 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Returns the client that changes the Raft group. */
   IndexMembers members() {
-    return members.orElseThrow();
+    return member().peers().members();
+  }
+
+  private Member member() {
+    if (role instanceof Member member) {
+      return member;
+    }
+    throw new IllegalStateException("a standalone replica has no group");
   }
 
   /** Returns true if Ratis has stopped this replica, as it does with one that was removed. */
@@ -650,9 +575,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return replica.hasStopped();
   }
 
-  /** Returns the replicas of the partitions behind the first one in this process. */
+  /** Returns the replicas of data partitions in this process; only the root partition has them. */
   Optional<Partitions> otherPartitions() {
-    return partitions;
+    return role instanceof RootPartition root ? Optional.of(root.partitions()) : Optional.empty();
+  }
+
+  private List<RaftIndex> dataPartitions() {
+    return otherPartitions().map(Partitions::running).orElse(List.of());
   }
 
   /**
@@ -660,7 +589,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    */
   void awaitCaughtUp() throws IOException {
     long now = System.nanoTime();
-    rows.awaitApplied(members().commitNoOp(clock), now + config.submitTimeout().toNanos());
+    rows.awaitApplied(
+        members().commitNoOp(options.clock()), now + options.limits().submitTimeout().toNanos());
   }
 
   @Override
@@ -692,9 +622,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public List<IndexSnapshots.Source> others() {
-    return partitions
-        .<List<IndexSnapshots.Source>>map(all -> List.copyOf(all.running()))
-        .orElse(List.of());
+    return List.copyOf(dataPartitions());
   }
 
   /** Returns false while a new replica waits for its first entry or snapshot. */
@@ -709,7 +637,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Returns the digests of all partitions of which this process has a replica. */
   String stateHashes() {
-    var others = partitions.map(Partitions::running).orElse(List.of());
+    var others = dataPartitions();
     return stateHash() + others.stream().map(RaftIndex::stateHash).sorted().toList();
   }
 
@@ -735,7 +663,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   private long failedCount() {
-    var others = partitions.map(Partitions::running).orElse(List.of());
+    var others = dataPartitions();
     return divergence.failedCount()
         + others.stream().mapToLong(other -> other.divergence.failedCount()).sum();
   }
@@ -761,9 +689,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return rows.stateHash();
   }
 
+  private Optional<IndexMirrors> mirrors() {
+    return role instanceof Standalone(var mirrors) ? mirrors : Optional.empty();
+  }
+
   /** Fails all commands at once, because the replica can commit none any more. */
   void abandon() {
-    mirrors.ifPresent(IndexMirrors::abandon);
+    mirrors().ifPresent(IndexMirrors::abandon);
     batcher.close(Duration.ZERO);
   }
 
@@ -781,20 +713,20 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     rows.stopShrinking();
     freeSpace.close();
     batcher.close();
-    if (leaderClient.isPresent()) {
-      leaderClient.get().close();
+    if (role instanceof Member member) {
+      member.peers().members().close();
     }
     // A failed device must not keep the other parts open.
     try {
-      if (first.isEmpty() && partitions.isPresent()) {
-        partitions.get().close();
+      if (role instanceof RootPartition root) {
+        root.partitions().close();
       }
       replica.close();
     } finally {
-      mirrors.ifPresent(IndexMirrors::end);
+      mirrors().ifPresent(IndexMirrors::end);
       metrics.close();
       try {
-        rows.close(config.drainTimeout());
+        rows.close(options.limits().drainTimeout());
       } finally {
         folder.close();
       }

@@ -53,8 +53,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica in Ratis. The first one has the Ratis server, in which those of other partitions run
- * too. Threads: safe.
+ * A replica in Ratis. That of the root partition has the Ratis server, in which those of data
+ * partitions run too. Threads: safe.
  */
 final class RaftReplica implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftReplica.class);
@@ -90,9 +90,9 @@ final class RaftReplica implements AutoCloseable {
   private final RatisStateMachine stateMachine;
   private final RaftServer server;
   private final HostedGroups groups;
-  private final boolean isFirst;
+  private final boolean isRoot;
 
-  /** The log of the first partition. */
+  /** The log of the root partition. */
   private final SettingsLog settings;
 
   private final RaftClientAsynchronousProtocol direct;
@@ -112,12 +112,12 @@ final class RaftReplica implements AutoCloseable {
       RatisStateMachine stateMachine,
       RaftServer server,
       HostedGroups groups,
-      boolean isFirst,
+      boolean isRoot,
       SettingsLog settings,
       RaftServer.Division division,
       ReplicaService service) {
     this.groups = groups;
-    this.isFirst = isFirst;
+    this.isRoot = isRoot;
     this.settings = settings;
     this.config = config;
     this.stateMachine = stateMachine;
@@ -132,14 +132,11 @@ final class RaftReplica implements AutoCloseable {
   /**
    * Starts the replica. When this returns, a standalone replica is ready; a member of a group may
    * still wait for a leader.
-   *
-   * @param isCandidate true if the replica may start elections
    */
   static RaftReplica start(
       IndexLimits config,
       IndexFolder folder,
       ReplicaMembership replicaMembership,
-      boolean isCandidate,
       HardState hardState,
       RatisStateMachine stateMachine)
       throws IOException {
@@ -172,7 +169,7 @@ final class RaftReplica implements AutoCloseable {
         parameters = SyncedGrpc.with(transport.parameters(), groups, service);
       }
     }
-    if (!isCandidate) {
+    if (!hardState.mayVote()) {
       setElectionTimeouts(properties, false);
     }
     requireSafe(properties);
@@ -202,7 +199,7 @@ final class RaftReplica implements AutoCloseable {
               server,
               groups,
               true,
-              SettingsLog.of(division, isCandidate),
+              SettingsLog.of(division, hardState.mayVote()),
               division,
               service);
       replica.serveOthers();
@@ -229,6 +226,7 @@ final class RaftReplica implements AutoCloseable {
 
   /** Starts a replica of another partition in the same Ratis server. */
   RaftReplica startBeside(
+      IndexLimits config,
       IndexFolder folder,
       ReplicaMembership membership,
       HardState hardState,
@@ -487,20 +485,20 @@ final class RaftReplica implements AutoCloseable {
   }
 
   /**
-   * @param ofFirst asks the replicas of the first partition; empty if this is one
+   * @param ofRoot asks the replicas of the root partition; empty if this is one
    */
-  LeaderCheck leaderCheck(ReplicaConnections connections, Optional<MajorityPoll> ofFirst) {
+  LeaderCheck leaderCheck(ReplicaConnections connections, Optional<MajorityPoll> ofRoot) {
     return new LeaderCheck(
-        division, connections, ofFirst.map(poll -> new LeaderCheck.Settings(settings, poll)));
+        division, connections, ofRoot.map(poll -> new LeaderCheck.Settings(settings, poll)));
   }
 
   MajorityPoll settingsPoll(ReplicaConnections connections) {
     return new MajorityPoll(division, connections, Kind.SETTINGS);
   }
 
-  /** Returns the log with the settings, for another than the first partition. */
+  /** Returns the log with the settings, for a data partition. */
   Optional<SettingsLog> settings() {
-    return isFirst ? Optional.empty() : Optional.of(settings);
+    return isRoot ? Optional.empty() : Optional.of(settings);
   }
 
   /** Sets the handler of requests that other processes send to this replica. */
@@ -515,7 +513,7 @@ final class RaftReplica implements AutoCloseable {
             CompletableFuture.supplyAsync(
                 () -> LeaderCheck.response(division, Optional.of(settings)),
                 Thread::startVirtualThread);
-    if (isFirst) {
+    if (isRoot) {
       serve(
           Kind.TERM,
           _ -> CompletableFuture.completedFuture(LeaderCheck.response(division, Optional.empty())));
@@ -666,7 +664,7 @@ final class RaftReplica implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    if (isFirst) {
+    if (isRoot) {
       server.close();
     } else {
       var remove =

@@ -185,7 +185,7 @@ final class RatisStateMachine extends BaseStateMachine {
             case IndexStateMachine.Outcome.Evaluated(var replies, var changes, var failures) -> {
               failures.forEach(failure -> log(failure, position));
               if (rows.write(changes, position)) {
-                var _ = partitions.orElseThrow().create(store).exceptionally(this::cannotSplit);
+                var _ = partitions.orElseThrow().create(rows).exceptionally(this::cannotSplit);
               } else if (rows.bounds().hasEnded() != before.hasEnded()
                   || !rows.bounds().next().equals(before.next())) {
                 partitions.orElseThrow().merging(rows.bounds());
@@ -333,7 +333,7 @@ final class RatisStateMachine extends BaseStateMachine {
       bytesSinceSnapshot.set(0);
       getLifeCycle().startAndTransition(() -> {}, IOException.class);
       if (partitions.isPresent()) {
-        partitions.get().complete(rows.store());
+        partitions.get().complete(rows);
       }
     } catch (IOException | RuntimeException e) {
       panic.accept(new IllegalStateException("cannot install a snapshot of the index", e));

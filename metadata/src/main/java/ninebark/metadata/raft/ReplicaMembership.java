@@ -5,7 +5,7 @@ import java.util.UUID;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 
-/** Role of a replica in its Raft group. */
+/** The way in which a replica belongs to its Raft group. */
 public sealed interface ReplicaMembership {
   /**
    * The only replica, without a network.
@@ -36,13 +36,14 @@ public sealed interface ReplicaMembership {
     };
   }
 
+  /** Returns the configured replicas of the group. */
+  default IndexGroup group() {
+    throw new IllegalArgumentException("a standalone replica has no group");
+  }
+
   /** Returns the transport between the replicas of a group. */
   default IndexTransport transport() {
-    return switch (this) {
-      case Standalone _ -> throw new IllegalArgumentException("a standalone replica has no others");
-      case InitialMember(var _, var _, var transport) -> transport;
-      case JoiningMember(var _, var _, var transport) -> transport;
-    };
+    throw new IllegalArgumentException("a standalone replica has no others");
   }
 
   /** Returns the mirrors of a standalone replica. */

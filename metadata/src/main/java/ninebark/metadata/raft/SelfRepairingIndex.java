@@ -67,25 +67,9 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     RESYNCING
   }
 
-  private record Opening(
-      Path path,
-      ReplicaMembership replicaMembership,
-      IndexLimits config,
-      RocksMemory memory,
-      InstantSource clock,
-      MeterRegistry registry,
-      Consumer<Throwable> panic) {
+  private record Opening(Path path, ReplicaMembership replicaMembership, ReplicaOptions options) {
     RaftIndex open(boolean resync) throws IOException {
-      return RaftIndex.open(
-          path,
-          replicaMembership,
-          resync,
-          config,
-          memory,
-          Features.OF_THIS_BUILD,
-          clock,
-          registry,
-          panic);
+      return RaftIndex.open(path, replicaMembership, resync, options);
     }
   }
 
@@ -117,7 +101,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
           panic.accept(failure);
         };
     var opening =
-        new Opening(path, replicaMembership, config, memory, clock, registry, recordingPanic);
+        new Opening(
+            path,
+            replicaMembership,
+            new ReplicaOptions(config, memory, clock, registry, recordingPanic));
     var index = new SelfRepairingIndex(opening, panic);
     if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
       index.repairLoop.start();
@@ -261,14 +248,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   }
 
   private static IndexMembers members(ReplicaMembership replicaMembership) throws IOException {
-    return switch (replicaMembership) {
-      case ReplicaMembership.Standalone _ ->
-          throw new IllegalArgumentException("a standalone replica has no others");
-      case ReplicaMembership.InitialMember(var group, var self, var transport) ->
-          IndexMembers.connect(group, transport);
-      case ReplicaMembership.JoiningMember(var group, var self, var transport) ->
-          IndexMembers.connect(group, transport);
-    };
+    return IndexMembers.connect(replicaMembership.group(), replicaMembership.transport());
   }
 
   private Duration run() throws IOException {

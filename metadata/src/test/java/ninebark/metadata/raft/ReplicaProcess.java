@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -163,21 +162,21 @@ final class ReplicaProcess {
             Path.of(arguments[0]),
             membership,
             false,
-            arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
-            new RocksMemory(8 << 20, 8 << 20),
-            Features.OF_THIS_BUILD,
-            InstantSource.system(),
-            new SimpleMeterRegistry(),
-            failure -> {
-              failure.printStackTrace();
-              Runtime.getRuntime().halt(3);
-            },
-            step -> {
-              if (step.name().equals(lastStep.get())) {
-                Runtime.getRuntime().halt(4);
-              }
-            },
-            Optional.empty());
+            new ReplicaOptions(
+                arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
+                new RocksMemory(8 << 20, 8 << 20),
+                InstantSource.system(),
+                new SimpleMeterRegistry(),
+                failure -> {
+                  failure.printStackTrace();
+                  Runtime.getRuntime().halt(3);
+                },
+                Features.OF_THIS_BUILD,
+                step -> {
+                  if (step.name().equals(lastStep.get())) {
+                    Runtime.getRuntime().halt(4);
+                  }
+                }));
     var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String command; (command = commands.readLine()) != null; ) {
       switch (command) {

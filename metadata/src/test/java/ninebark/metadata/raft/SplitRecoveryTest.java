@@ -121,14 +121,14 @@ class SplitRecoveryTest {
         var rows = ReplicaRows.open(index, memory)) {
       var folders = new PartitionFolders(path, "r1", observer);
       var partitions = new Partitions(folders, observer);
-      partitions.complete(rows.store());
+      partitions.complete(rows);
       var creating = CompletableFuture.<Void>completedFuture(null);
       for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
         var store = rows.store();
         var outcome = IndexStateMachine.evaluate(EntryFormat.decode(log.get(at)), store.live());
         var changes = ((IndexStateMachine.Outcome.Evaluated) outcome).changes();
         if (rows.write(changes, new AppliedPosition(1, at))) {
-          creating = partitions.create(store);
+          creating = partitions.create(rows);
         }
         if (flushes.nextInt(8) == 0) {
           rows.flush();

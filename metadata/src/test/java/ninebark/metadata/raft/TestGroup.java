@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -65,14 +64,14 @@ public final class TestGroup implements AutoCloseable {
             folderOf(id),
             replicaMembership,
             false,
-            config,
-            memory,
-            features,
-            InstantSource.system(),
-            new SimpleMeterRegistry(),
-            panics::add,
-            splits,
-            Optional.empty());
+            new ReplicaOptions(
+                config,
+                memory,
+                InstantSource.system(),
+                new SimpleMeterRegistry(),
+                panics::add,
+                features,
+                splits));
     running.put(id, index);
     return index;
   }

@@ -31,14 +31,16 @@ class UpgradeTest {
         folder,
         new ReplicaMembership.Standalone(),
         false,
-        IndexLimits.DEFAULT,
-        memory,
-        release,
-        InstantSource.system(),
-        new SimpleMeterRegistry(),
-        failure -> {
-          throw new AssertionError("the index panicked", failure);
-        });
+        new ReplicaOptions(
+            IndexLimits.DEFAULT,
+            memory,
+            InstantSource.system(),
+            new SimpleMeterRegistry(),
+            failure -> {
+              throw new AssertionError("the index panicked", failure);
+            },
+            release,
+            _ -> {}));
   }
 
   private static Reply enableVersioning(RaftIndex index) throws IOException {
