@@ -137,6 +137,7 @@ final class PartitionFolders {
         ReplicaResync.begin(part);
       }
       finish(group);
+      observer.completed(Step.INVITED);
     }
   }
 
@@ -175,6 +176,7 @@ final class PartitionFolders {
     Folders.sync(former.toAbsolutePath().getParent());
     Files.move(of(group), unfinished(group));
     Folders.sync(folder);
+    observer.completed(Step.LEFT);
     Folders.delete(unfinished(group));
   }
 }

@@ -219,6 +219,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     // Clients would wait for an election if the leader removed itself.
     if (partition.replicaIds().contains(server.id()) || !handOver(leader)) {
       leader.members().changeTo(leader.peers(), wanted);
+      server.options().observer().completed(Partitions.Step.JOINED);
       LOG.info(
           "partition {}: has the replicas {}",
           partition.number(),

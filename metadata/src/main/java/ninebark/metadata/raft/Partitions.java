@@ -41,8 +41,8 @@ final class Partitions implements IndexInspector, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
 
   /**
-   * The steps of a split on one replica, in their order, and then those of a merge. A crash may
-   * follow each of them.
+   * The steps of a split, a merge and a move on one server, in their order. A crash may follow each
+   * of them.
    */
   enum Step {
     /** The split is applied, but not flushed. */
@@ -55,10 +55,20 @@ final class Partitions implements IndexInspector, AutoCloseable {
     BEGUN,
     /** The replica of the new partition runs. */
     STARTED,
-    /** A partition has ended; the one before it lacks its keys. */
+    /** A partition is merged away; its predecessor lacks its keys. */
     ENDED,
-    /** The one before it has its keys. */
-    TAKEN
+    /** The predecessor has absorbed its keys. */
+    TAKEN,
+    /** A partition names other servers. */
+    PLACED,
+    /** The new server has an empty folder. */
+    INVITED,
+    /** It has installed a snapshot. */
+    RECEIVED,
+    /** The leader has changed the members. */
+    JOINED,
+    /** The old replica is closed, and its folder has lost its name. */
+    LEFT
   }
 
   /** Receives each completed step; tests crash there. */
@@ -153,9 +163,16 @@ final class Partitions implements IndexInspector, AutoCloseable {
         .orElse(joining);
   }
 
-  /** Notes that the last applied entry was a step of a merge. */
-  void merging(PartitionBounds after) {
-    observer.completed(after.hasEnded() ? Step.ENDED : Step.TAKEN);
+  /** Notes an applied entry that changed a partition, but did not split it. */
+  void changed(PartitionBounds before, PartitionBounds after) {
+    boolean absorbs = !after.next().equals(before.next());
+    observer.completed(after.hasEnded() ? Step.ENDED : absorbs ? Step.TAKEN : Step.PLACED);
+  }
+
+  /** Notes that these rows were replaced by a snapshot. */
+  void received(ReplicaRows rows) throws IOException {
+    observer.completed(Step.RECEIVED);
+    complete(rows);
   }
 
   private void startCreated(UUID group) {

@@ -693,6 +693,14 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return role instanceof Standalone(var mirrors) ? mirrors : Optional.empty();
   }
 
+  /**
+   * Cuts all replicas of this server off the network. Nothing that they do afterwards reaches
+   * others, so tests can take their files as those of a crash.
+   */
+  void disconnect() throws IOException {
+    replica.disconnect();
+  }
+
   /** Fails all commands at once, because the replica can commit none any more. */
   void abandon() {
     mirrors().ifPresent(IndexMirrors::abandon);

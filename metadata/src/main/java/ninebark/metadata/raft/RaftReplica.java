@@ -662,6 +662,11 @@ final class RaftReplica implements AutoCloseable {
     return server.snapshotManagementAsync(request);
   }
 
+  /** Closes all connections of the Ratis server. */
+  void disconnect() throws IOException {
+    server.getServerRpc().close();
+  }
+
   @Override
   public void close() throws IOException {
     if (isRoot) {

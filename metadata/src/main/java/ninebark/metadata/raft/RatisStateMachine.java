@@ -186,9 +186,8 @@ final class RatisStateMachine extends BaseStateMachine {
               failures.forEach(failure -> log(failure, position));
               if (rows.write(changes, position)) {
                 var _ = partitions.orElseThrow().create(rows).exceptionally(this::cannotSplit);
-              } else if (rows.bounds().hasEnded() != before.hasEnded()
-                  || !rows.bounds().next().equals(before.next())) {
-                partitions.orElseThrow().merging(rows.bounds());
+              } else if (!rows.bounds().equals(before)) {
+                partitions.orElseThrow().changed(before, rows.bounds());
               }
               yield new EntryOutcome.Replies(replies, began - received, System.nanoTime() - began);
             }
@@ -333,7 +332,7 @@ final class RatisStateMachine extends BaseStateMachine {
       bytesSinceSnapshot.set(0);
       getLifeCycle().startAndTransition(() -> {}, IOException.class);
       if (partitions.isPresent()) {
-        partitions.get().complete(rows);
+        partitions.get().received(rows);
       }
     } catch (IOException | RuntimeException e) {
       panic.accept(new IllegalStateException("cannot install a snapshot of the index", e));

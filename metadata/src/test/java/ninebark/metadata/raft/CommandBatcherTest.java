@@ -281,7 +281,6 @@ class CommandBatcherTest {
         IndexLimits.DEFAULT,
         folder,
         new ReplicaMembership.Standalone(),
-        true,
         hardState,
         new RatisStateMachine(
             rows,

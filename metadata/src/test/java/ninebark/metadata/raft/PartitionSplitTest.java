@@ -10,13 +10,15 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
@@ -26,16 +28,17 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.raft.PartitionCrash.Change;
+import ninebark.metadata.raft.PartitionCrash.Role;
+import ninebark.metadata.raft.Partitions.Step;
+import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Splits and merges of a keyspace under load, with three replicas as processes that end at each
- * step, as after a power failure.
- */
+/** Splits, merges and moves of partitions under load, with Ratis and RocksDB, also with crashes. */
 @Tag("gate")
 class PartitionSplitTest {
   private static final int CLIENTS = 2;
@@ -44,11 +47,8 @@ class PartitionSplitTest {
   private static final IndexLimits PATIENT =
       IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMinutes(5));
 
-  private static final List<Partitions.Step> MERGE =
-      List.of(Partitions.Step.ENDED, Partitions.Step.TAKEN);
-
-  private static final List<Partitions.Step> SPLIT =
-      Arrays.stream(Partitions.Step.values()).filter(step -> !MERGE.contains(step)).toList();
+  /** Crashes that run at the same time; each mostly waits for timeouts. */
+  private static final int PARALLEL_CRASHES = 4;
 
   @TempDir Path folder;
 
@@ -81,39 +81,6 @@ class PartitionSplitTest {
   void disconnect() throws Exception {
     for (var client : clients) {
       client.close();
-    }
-  }
-
-  /** Replicas as processes, which can end like after a power failure. */
-  private final class Processes implements AutoCloseable {
-    private final PortBlock ports = PortBlock.reserve();
-    private final IndexGroup group = new IndexGroup(UUID.randomUUID(), ports.peers(3));
-    private final Map<String, ReplicaProcess> running = new TreeMap<>();
-
-    Processes() throws IOException {
-      startAll();
-    }
-
-    void startAll() throws IOException {
-      for (var peer : group.peers()) {
-        running.put(peer.id(), ReplicaProcess.start(folder.resolve(peer.id()), group, peer.id()));
-      }
-    }
-
-    List<String> stateHashes() throws IOException {
-      var hashes = new ArrayList<String>();
-      for (var replica : running.values()) {
-        hashes.add(replica.stateHashes());
-      }
-      return hashes;
-    }
-
-    @Override
-    public void close() throws IOException {
-      for (var replica : running.values()) {
-        replica.kill();
-      }
-      ports.close();
     }
   }
 
@@ -167,7 +134,7 @@ class PartitionSplitTest {
   @Test
   void the_keys_that_stay_are_served_while_all_replicas_stand_still_at_any_step() throws Exception {
     // The first step is the entry itself.
-    var steps = SPLIT.subList(1, SPLIT.size());
+    var steps = Change.SPLIT.steps.subList(1, Change.SPLIT.steps.size());
     var replicasAndTest = new Phaser(4);
     try (var replicas = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
       replicas.splits =
@@ -230,27 +197,69 @@ class PartitionSplitTest {
     }
   }
 
-  /** Each run takes another step, because a start of all replicas takes long. */
   @Test
-  void a_split_or_merge_survives_the_end_of_all_replicas_at_any_step() throws Exception {
-    int step = Math.floorMod(seed, SPLIT.size() + MERGE.size());
-    if (step < SPLIT.size()) {
-      splitWithEndsAfter(List.of(SPLIT.get(step)));
+  void acknowledged_writes_survive_a_sample_of_crashes() throws Exception {
+    var both = List.of(Role.LEADER, Role.FOLLOWER);
+    survive(
+        List.of(
+            // The replica without a folder must not vote for the late one.
+            new PartitionCrash(
+                Change.SPLIT,
+                Optional.empty(),
+                true,
+                both,
+                Optional.of(Role.FOLLOWER),
+                Role.LEADER),
+            // The late replica must continue the log of the other one.
+            new PartitionCrash(
+                Change.SPLIT, Optional.empty(), true, both, Optional.empty(), Role.LEADER),
+            new PartitionCrash(
+                Change.MERGE, Optional.of(Step.ENDED), true, both, Optional.empty(), Role.FOLLOWER),
+            new PartitionCrash(
+                Change.MOVE,
+                Optional.of(Step.JOINED),
+                false,
+                List.of(Role.FOLLOWER, Role.JOINER),
+                Optional.of(Role.JOINER),
+                Role.FOLLOWER)));
+  }
+
+  /** Takes hours. -Dcrashes=N runs so many in the order of the seed, -Dcrash=A,B those numbers. */
+  @Test
+  @Tag("soak")
+  void acknowledged_writes_survive_every_crash() throws Exception {
+    var all = new ArrayList<>(PartitionCrash.all());
+    var numbers = System.getProperty("crash");
+    if (numbers == null) {
+      Collections.shuffle(all, random);
+      survive(all.subList(0, Integer.getInteger("crashes", all.size())));
     } else {
-      mergeWithEndsAfter(List.of(MERGE.get(step - SPLIT.size())));
+      survive(Arrays.stream(numbers.split(",")).map(Integer::valueOf).map(all::get).toList());
     }
   }
 
-  @Test
-  @Tag("soak")
-  void a_split_survives_the_end_of_all_replicas_at_each_step() throws Exception {
-    splitWithEndsAfter(SPLIT);
-  }
-
-  @Test
-  @Tag("soak")
-  void a_merge_survives_the_end_of_all_replicas_at_each_step() throws Exception {
-    mergeWithEndsAfter(MERGE);
+  private void survive(List<PartitionCrash> crashes) throws Exception {
+    var all = PartitionCrash.all();
+    var failures = new ConcurrentLinkedQueue<String>();
+    try (var threads = Executors.newFixedThreadPool(PARALLEL_CRASHES)) {
+      for (var crash : crashes) {
+        int number = all.indexOf(crash);
+        var name = "-Dcrash=%d of %d, %s".formatted(number, all.size(), crash);
+        threads.execute(
+            () -> {
+              try {
+                var place = folder.resolve("crash-" + number);
+                crash.run(place, seed);
+                Folders.delete(place);
+                System.out.println("MEASURED survived " + name);
+              } catch (Exception | AssertionError failure) {
+                new AssertionError(name, failure).printStackTrace();
+                failures.add(name + ": " + failure);
+              }
+            });
+      }
+    }
+    assertThat(failures).isEmpty();
   }
 
   @Test
@@ -348,82 +357,13 @@ class PartitionSplitTest {
   }
 
   /** Waits until the last split is finished, and merges a partition with the one before it. */
-  private void merge(UUID ended) throws IOException {
-    try {
-      TestGroup.awaitPatiently(
-          "a merge",
-          () ->
-              clients.getFirst().submit(new Command.EndPartition(ended))
-                      instanceof Reply.EndPartition.Ended
-                  ? true
-                  : null);
-    } catch (IOException | RuntimeException e) {
-      throw e;
-    } catch (Exception e) {
-      throw new IOException(e);
-    }
-  }
-
-  private void mergeWithEndsAfter(List<Partitions.Step> steps) throws Exception {
-    try (var replicas = new Processes()) {
-      connect(replicas.group);
-      var load = load();
-      try (load) {
-        for (var step : steps) {
-          load.untilAllWritten(System.nanoTime());
-          split(4);
-          load.untilAllWritten(System.nanoTime());
-          var ended = bounds(1).own().orElseThrow().group();
-          endAfter(replicas, step, () -> load.run(() -> merge(ended)));
-          load.untilAllWritten(System.nanoTime());
-          assertThat(clients.getLast().partitions()).hasSize(1);
-          System.out.println("MEASURED a merge survived the end after " + step);
-        }
-      }
-      load.check(clients.getLast());
-    }
-  }
-
-  /** Lets all replicas end after a step of some work, and starts them again. */
-  private static void endAfter(Processes replicas, Partitions.Step step, Runnable work)
-      throws Exception {
-    for (var replica : replicas.running.values()) {
-      replica.haltAfter(step);
-    }
-    var working = Thread.ofPlatform().start(work);
-    // The last replica may lack the majority that it needs to reach the step.
+  private void merge(UUID ended) throws Exception {
     TestGroup.awaitPatiently(
-        "the end of a majority after the step " + step,
-        () -> {
-          int ended = 0;
-          for (var replica : replicas.running.values()) {
-            ended += replica.ended(0) ? 1 : 0;
-          }
-          return ended >= 2 ? true : null;
-        });
-    for (var replica : replicas.running.values()) {
-      replica.kill();
-    }
-    replicas.startAll();
-    working.join();
-  }
-
-  private void splitWithEndsAfter(List<Partitions.Step> steps) throws Exception {
-    try (var replicas = new Processes()) {
-      connect(replicas.group);
-      var load = load();
-      try (load) {
-        int register = REGISTERS;
-        for (var step : steps) {
-          register--;
-          load.untilAllWritten(System.nanoTime());
-          int splitAt = register;
-          endAfter(replicas, step, () -> load.run(() -> split(splitAt)));
-          load.untilAllWritten(System.nanoTime());
-          System.out.println("MEASURED split at " + register + " survived the end after " + step);
-        }
-      }
-      check(load, replicas::stateHashes);
-    }
+        "a merge",
+        () ->
+            clients.getFirst().submit(new Command.EndPartition(ended))
+                    instanceof Reply.EndPartition.Ended
+                ? true
+                : null);
   }
 }

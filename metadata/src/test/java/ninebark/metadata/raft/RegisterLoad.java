@@ -30,6 +30,7 @@ import ninebark.storagenode.Uninterruptibly;
  */
 final class RegisterLoad implements AutoCloseable {
   private final long seed;
+  private final int maxPauseMillis;
   private final BucketId bucket;
   private final List<KeyHistory> registers = new ArrayList<>();
   private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
@@ -49,6 +50,19 @@ final class RegisterLoad implements AutoCloseable {
    * @param clients one for each thread
    */
   RegisterLoad(long seed, List<? extends Index> clients, BucketId bucket, int registerCount) {
+    this(seed, clients, bucket, registerCount, 4);
+  }
+
+  /**
+   * @param maxPauseMillis limit of the random pause of a client after each request
+   */
+  RegisterLoad(
+      long seed,
+      List<? extends Index> clients,
+      BucketId bucket,
+      int registerCount,
+      int maxPauseMillis) {
+    this.maxPauseMillis = maxPauseMillis;
     this.seed = seed;
     this.bucket = bucket;
     written = new AtomicLongArray(registerCount);
@@ -81,7 +95,7 @@ final class RegisterLoad implements AutoCloseable {
               default -> writeOnce(index, key(register).value() + "-once-" + number + "-" + i);
             }
             slowest.accumulateAndGet(register, (System.nanoTime() - called) / 1_000_000, Math::max);
-            Thread.sleep(random.nextInt(4));
+            Thread.sleep(random.nextInt(maxPauseMillis));
           }
         });
   }
@@ -153,10 +167,13 @@ final class RegisterLoad implements AutoCloseable {
 
   /** The same for a write to each register. */
   long untilAllWritten(long moment) throws Exception {
-    TestGroup.awaitPatiently(
-        "writes to all registers",
-        () -> registers().allMatch(i -> written.get(i) - moment > 0) ? Boolean.TRUE : pending());
+    TestGroup.awaitPatiently("writes to all registers", () -> areAllWritten(moment) ? true : null);
     return (System.nanoTime() - moment) / 1_000_000;
+  }
+
+  boolean areAllWritten(long moment) {
+    var _ = pending();
+    return registers().allMatch(i -> written.get(i) - moment > 0);
   }
 
   private IntStream registers() {

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.shard.RocksMemory;
 
@@ -99,16 +98,6 @@ final class ReplicaProcess {
     return send("hash");
   }
 
-  /** Returns the state of each partition's replica, without those that are not started yet. */
-  String stateHashes() throws IOException {
-    return send("hashes");
-  }
-
-  /** Ends the process like kill -9 after this step of the next split. */
-  void haltAfter(Partitions.Step step) throws IOException {
-    var _ = send("halt " + step);
-  }
-
   Duration cpuTime() {
     return process.info().totalCpuDuration().orElseThrow();
   }
@@ -156,40 +145,24 @@ final class ReplicaProcess {
         arguments[3].equals("joining")
             ? new ReplicaMembership.JoiningMember(group, arguments[1], transport)
             : new ReplicaMembership.InitialMember(group, arguments[1], transport);
-    var lastStep = new AtomicReference<String>("");
     var index =
         RaftIndex.open(
             Path.of(arguments[0]),
             membership,
-            false,
-            new ReplicaOptions(
-                arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
-                new RocksMemory(8 << 20, 8 << 20),
-                InstantSource.system(),
-                new SimpleMeterRegistry(),
-                failure -> {
-                  failure.printStackTrace();
-                  Runtime.getRuntime().halt(3);
-                },
-                Features.OF_THIS_BUILD,
-                step -> {
-                  if (step.name().equals(lastStep.get())) {
-                    Runtime.getRuntime().halt(4);
-                  }
-                }));
+            arguments[3].equals("defaults") ? IndexLimits.DEFAULT : CONFIG,
+            new RocksMemory(8 << 20, 8 << 20),
+            InstantSource.system(),
+            new SimpleMeterRegistry(),
+            failure -> {
+              failure.printStackTrace();
+              Runtime.getRuntime().halt(3);
+            });
     var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String command; (command = commands.readLine()) != null; ) {
       switch (command) {
         case "leads" -> replies.println(index.isLeader());
         case "hash" -> replies.println(index.stateHash());
-        case "hashes" -> replies.println(index.stateHashes());
-        default -> {
-          if (!command.startsWith("halt ")) {
-            throw new IllegalArgumentException(command);
-          }
-          lastStep.set(command.substring(5));
-          replies.println();
-        }
+        default -> throw new IllegalArgumentException(command);
       }
     }
     // The test has ended.

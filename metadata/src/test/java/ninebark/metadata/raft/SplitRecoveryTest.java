@@ -3,14 +3,9 @@ package ninebark.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -163,35 +158,6 @@ class SplitRecoveryTest {
     }
   }
 
-  /** Copies the files of one moment, although RocksDB may flush and merge in the background. */
-  private static void copy(Path from, Path to) throws IOException {
-    while (true) {
-      try {
-        var before = sizes(from);
-        for (var file : before.keySet()) {
-          Files.copy(file, to.resolve(from.relativize(file).toString()));
-        }
-        if (sizes(from).equals(before)) {
-          return;
-        }
-      } catch (NoSuchFileException | UncheckedIOException changed) {
-        // Copied again below.
-      }
-      Folders.delete(to);
-    }
-  }
-
-  /** Returns all files with their sizes, folders before what they contain. */
-  private static Map<Path, Long> sizes(Path folder) throws IOException {
-    var sizes = new LinkedHashMap<Path, Long>();
-    try (var files = Files.walk(folder)) {
-      for (var file : files.toList()) {
-        sizes.put(file, Files.isDirectory(file) ? 0 : Files.size(file));
-      }
-    }
-    return sizes;
-  }
-
   @Test
   void a_replica_creates_the_same_partition_after_an_end_at_any_step() throws Exception {
     try (var memory = new RocksMemory(8 << 20, 8 << 20)) {
@@ -213,7 +179,7 @@ class SplitRecoveryTest {
                     step -> {
                       if (step == last) {
                         try {
-                          copy(ending, left);
+                          TestGroup.copy(ending, left);
                         } catch (IOException e) {
                           throw new AssertionError(e);
                         }

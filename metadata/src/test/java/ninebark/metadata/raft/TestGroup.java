@@ -5,10 +5,12 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 
 /** Replicas of one group in this process, on loopback, each with its own folder. */
@@ -31,7 +34,7 @@ public final class TestGroup implements AutoCloseable {
   final List<Throwable> panics = new CopyOnWriteArrayList<>();
   final IndexGroup group;
 
-  /** Receives the steps of splits on the replicas that start from now on. */
+  /** Receives the steps of splits, merges and moves on the replicas that start from now on. */
   Partitions.Observer splits = _ -> {};
 
   TestGroup(Path folder, int replicas, IndexLimits config) throws IOException {
@@ -84,6 +87,33 @@ public final class TestGroup implements AutoCloseable {
 
   void stop(String id) throws IOException {
     running.remove(id).close();
+  }
+
+  /**
+   * Ends replicas at once, and leaves the files that kill -9 would: they are copied when the
+   * replicas can reach no other any more.
+   *
+   * @param onCopied lets threads go on that stand still at a step
+   */
+  void crash(List<String> ids, Runnable onCopied) throws IOException {
+    var crashed = new LinkedHashMap<Path, RaftIndex>();
+    ids.forEach(id -> crashed.put(folderOf(id), running.remove(id)));
+    try {
+      inParallel(
+          crashed.keySet(),
+          path -> {
+            crashed.get(path).disconnect();
+            copy(path, Path.of(path + ".crashed"));
+          });
+    } finally {
+      onCopied.run();
+      crashed.values().forEach(RaftIndex::abandon);
+      inParallel(crashed.values(), RaftIndex::close);
+    }
+    for (var path : crashed.keySet()) {
+      Folders.delete(path);
+      Files.move(Path.of(path + ".crashed"), path);
+    }
   }
 
   RaftIndex replica(String id) {
@@ -152,6 +182,35 @@ public final class TestGroup implements AutoCloseable {
         });
   }
 
+  /** Copies the files of one moment, although RocksDB may flush and merge in the background. */
+  static void copy(Path from, Path to) throws IOException {
+    while (true) {
+      try {
+        var before = sizes(from);
+        for (var file : before.keySet()) {
+          Files.copy(file, to.resolve(from.relativize(file).toString()));
+        }
+        if (sizes(from).equals(before)) {
+          return;
+        }
+      } catch (NoSuchFileException | UncheckedIOException changed) {
+        // Copied again below.
+      }
+      Folders.delete(to);
+    }
+  }
+
+  /** Returns all files with their sizes, folders before what they contain. */
+  private static Map<Path, Long> sizes(Path folder) throws IOException {
+    var sizes = new LinkedHashMap<Path, Long>();
+    try (var files = Files.walk(folder)) {
+      for (var file : files.toList()) {
+        sizes.put(file, Files.isDirectory(file) ? 0 : Files.size(file));
+      }
+    }
+    return sizes;
+  }
+
   /** Returns the first value within a minute. */
   public static <T> T await(String description, Callable<T> value) throws Exception {
     return await(Duration.ofMinutes(1), description, value);
@@ -162,8 +221,7 @@ public final class TestGroup implements AutoCloseable {
     return await(Duration.ofMinutes(5), description, value);
   }
 
-  private static <T> T await(Duration atMost, String description, Callable<T> value)
-      throws Exception {
+  static <T> T await(Duration atMost, String description, Callable<T> value) throws Exception {
     long deadline = System.nanoTime() + atMost.toNanos();
     while (System.nanoTime() - deadline < 0) {
       var found = value.call();
@@ -175,24 +233,32 @@ public final class TestGroup implements AutoCloseable {
     throw new AssertionError("missing after %s: %s".formatted(atMost, description));
   }
 
-  /** Stops all at the same time, because each may take a second. */
-  @Override
-  public void close() throws IOException {
-    var stops = new ArrayList<Callable<Void>>();
-    for (var replica : running.values()) {
-      stops.add(
+  private interface Action<T> {
+    void on(T each) throws IOException;
+  }
+
+  private static <T> void inParallel(Collection<T> all, Action<T> action) throws IOException {
+    var tasks = new ArrayList<Callable<Void>>();
+    for (var each : all) {
+      tasks.add(
           () -> {
-            replica.close();
+            action.on(each);
             return null;
           });
     }
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var stopped : threads.invokeAll(stops)) {
-        stopped.get();
+    try (var threads = Executors.newCachedThreadPool()) {
+      for (var task : threads.invokeAll(tasks)) {
+        task.get();
       }
     } catch (InterruptedException | ExecutionException failure) {
       throw new IOException(failure);
     }
+  }
+
+  /** Stops all at the same time, because each may take a second. */
+  @Override
+  public void close() throws IOException {
+    inParallel(running.values(), RaftIndex::close);
     running.clear();
     memory.close();
     ports.close();
