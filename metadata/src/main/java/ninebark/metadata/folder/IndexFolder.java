@@ -24,7 +24,7 @@ import ninebark.storagenode.file.Folders;
  * probe       without content: written to see whether the device responds
  * installed   text: "ninebark-index-installed 1", "term N", "index N", crc32c: once the rows have
  *             reached this position, the log may lack all entries up to it
- * hard-state, checkpoints/, incoming/, rows.new/, resync, partitions/, former-partitions/
+ * hard-state, checkpoints/, incoming/, rows.new/, resync, joined, partitions/, started-partitions/
  *             only of replicas with a network: see {@link ninebark.metadata.raft}
  * </pre>
  */
@@ -127,6 +127,15 @@ public final class IndexFolder implements AutoCloseable {
           file + ": belongs to replica " + lines.group(2) + ", expected " + replica);
     }
     return UUID.fromString(lines.group(1));
+  }
+
+  /** Returns true if the folder has the Raft log's folder, which the first start creates. */
+  public static boolean hasLog(Path folder) {
+    return Files.exists(folder.resolve("log"));
+  }
+
+  public Path path() {
+    return folder;
   }
 
   public String replica() {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.file.Folders;
@@ -51,7 +52,16 @@ final class HardState {
 
   /** Lets the log of a new group, whose rows exist already, continue from this term. */
   static void begin(IndexFolder folder, long term) throws IOException {
-    write(folder.hardState(), new Saved(term, ""));
+    var state = new HardState(folder, true);
+    state.write(new Saved(term, ""));
+    state.save();
+  }
+
+  /** Replaces a lost hard state, so that the replica obeys no leader of an earlier term. */
+  static void restoreIfMissing(IndexFolder folder, long term) throws IOException {
+    if (Files.notExists(folder.hardState())) {
+      write(folder.hardState(), new Saved(term, ""));
+    }
   }
 
   private static void write(Path copy, Saved saved) throws IOException {
@@ -71,6 +81,22 @@ final class HardState {
     return savedTerm >= 0;
   }
 
+  /** Returns true if this replica has ever taken part in an election, or has known a leader. */
+  boolean knowsTerm() {
+    return savedTerm > 0;
+  }
+
+  /**
+   * Requires the log of a replica that has a hard state. The rows alone may look complete, because
+   * they lack the newest entries anyway.
+   */
+  void requireLog() throws DamagedIndexException {
+    if (Files.exists(copy) && Files.notExists(ratisFile.getParent())) {
+      throw new DamagedIndexException(
+          "index log %s: missing, but this replica had one".formatted(ratisFile.getParent()));
+    }
+  }
+
   /**
    * Compares Ratis' file with the saved copy, and restores the file if it is missing, damaged or
    * older. A newer file is valid: everything sent to others since the copy was saved is in both.
@@ -83,7 +109,7 @@ final class HardState {
     }
     var saved = readCopy();
     if (!isCurrent(ratisFile, saved)) {
-      // The folder of a new partition has only the copy.
+      // A replica that lost its log has only the copy.
       if (Files.exists(ratisFile.getParent())) {
         LOG.warn("{} is missing, damaged or outdated: restored to {}", ratisFile, saved);
       }

@@ -1,9 +1,11 @@
 package ninebark.metadata.raft;
 
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
@@ -14,10 +16,21 @@ final class HostedGroups implements StateMachine.Registry {
   private record Group(HardState hardState, RatisStateMachine stateMachine) {}
 
   private final Map<RaftGroupId, Group> groups = new ConcurrentHashMap<>();
+  private final Set<RaftGroupId> serving = ConcurrentHashMap.newKeySet();
 
   /** Adds a group before Ratis creates its replica. */
   void add(RaftGroupId id, HardState hardState, RatisStateMachine stateMachine) {
     groups.put(id, new Group(hardState, stateMachine));
+  }
+
+  /** Lets the requests of other replicas reach a group that has started. */
+  void serve(RaftGroupId id) {
+    serving.add(id);
+  }
+
+  /** Refuses the requests to a group that is being closed. */
+  void refuse(RaftGroupId id) {
+    serving.remove(id);
   }
 
   /** Removes a group whose replica is closed. */
@@ -38,8 +51,18 @@ final class HostedGroups implements StateMachine.Registry {
     return group(id).stateMachine;
   }
 
-  /** Returns the hard state that a request concerns. */
-  HardState hardState(RaftRpcRequestProto request) {
-    return group(RaftGroupId.valueOf(request.getRaftGroupId().getId())).hardState;
+  /**
+   * Returns the hard state that a request concerns.
+   *
+   * @throws ServerNotReadyException if the replica does not run, as is usual during a split or
+   *     move. Ratis logs its own refusals with stack traces, but not this one
+   */
+  HardState hardState(RaftRpcRequestProto request) throws ServerNotReadyException {
+    var id = RaftGroupId.valueOf(request.getRaftGroupId().getId());
+    var found = groups.get(id);
+    if (found == null || !serving.contains(id)) {
+      throw new ServerNotReadyException("Raft group " + id + ": its replica does not run here");
+    }
+    return found.hardState;
   }
 }

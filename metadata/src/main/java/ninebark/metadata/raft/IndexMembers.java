@@ -34,9 +34,8 @@ import org.slf4j.LoggerFactory;
  * a majority always remains, and a new replica votes only after it has caught up.
  *
  * <p>A new replica is started first, as {@link ReplicaMembership.JoiningMember} with an empty
- * folder. A replica that lost its folder must be replaced by one with a new id, see {@link
- * #replace}. Under the old id it could vote twice, and entries that it had acknowledged would be
- * missing.
+ * folder. A member that lost its folder can be started in the same way: it finds that it is a
+ * member, and is resynced (see {@link ReplicaResync#join}).
  *
  * <p>Threads: safe; calls block until the change is committed.
  */
@@ -213,6 +212,28 @@ public final class IndexMembers implements AutoCloseable {
   long commitNoOp(InstantSource clock) throws IOException {
     var info = leaderInfo(BUSY_TIMEOUT);
     return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()), clock);
+  }
+
+  /**
+   * The state of a group that matters to a replica without files.
+   *
+   * @param isMember true if the group counts the votes of this replica
+   * @param term at least that of every leader that was elected before
+   * @param logIndex follows all entries that were committed before
+   */
+  record Standing(boolean isMember, long term, long logIndex) {}
+
+  /** Reads the standing of a replica that does not run. A majority of the others must run. */
+  Standing standing(String replica, InstantSource clock) throws IOException {
+    long logIndex = commitNoOp(clock);
+    var info = leaderInfo(BUSY_TIMEOUT);
+    if (committed(info, info.getServerId()) < logIndex) {
+      throw new IOException("replica " + info.getServerId() + " is an outdated leader");
+    }
+    return new Standing(
+        names(info.getGroup().getPeers()).contains(replica),
+        info.getRoleInfoProto().getLeaderInfo().getTerm(),
+        logIndex);
   }
 
   /** Takes the next step towards other members of a partition, whose replicas run already. */

@@ -33,6 +33,13 @@ record IndexServer(ReplicaMembership configured, RaftIndex root, ReplicaOptions 
     return members;
   }
 
+  /** Asks the members of a partition about this server's replica, which must not run. */
+  IndexMembers.Standing standing(UUID group) throws IOException {
+    try (var members = connect(group)) {
+      return members.standing(id(), options.clock());
+    }
+  }
+
   /** Connects to all partitions. */
   PartitionedIndex connect() {
     return new PartitionedIndex(

@@ -19,16 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folders of this server's replicas of all partitions except the first one.
+ * The folders of this server's replicas of data partitions.
  *
  * <pre>
- * partitions/GROUP/         folder of a replica, see {@link IndexFolder}
- * partitions/GROUP.part/    being created or deleted; useless after a crash
- * former-partitions/GROUP   empty: this server had a replica, and has deleted it
+ * partitions/GROUP/          folder of a replica, see {@link IndexFolder}
+ * partitions/GROUP.part/     being created or deleted; useless after a crash
+ * started-partitions/GROUP   empty: this server has started a replica; never deleted
  * </pre>
  *
- * <p>Invariant: a deleted replica never votes again as if it were new, also if the log replays its
- * split. Two such replicas could elect a second leader. Threads: safe.
+ * <p>Invariant: a replica that was deleted or lost never votes again as if it were new, also if the
+ * log replays its split. Its vote could elect a leader that lacks acknowledged entries. Threads:
+ * safe.
  */
 final class PartitionFolders {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionFolders.class);
@@ -40,17 +41,17 @@ final class PartitionFolders {
   static final long FIRST_TERM = 1;
 
   private final Path folder;
-  private final Path former;
+  private final Path started;
   private final String replica;
   private final Partitions.Observer observer;
 
   /**
-   * @param path folder of the first partition's replica
+   * @param path folder of the root partition's replica
    * @param replica its id, which those of the other partitions have too
    */
   PartitionFolders(Path path, String replica, Partitions.Observer observer) {
     this.folder = path.resolve("partitions");
-    this.former = path.resolve("former-partitions");
+    this.started = path.resolve("started-partitions");
     this.replica = replica;
     this.observer = observer;
   }
@@ -63,17 +64,36 @@ final class PartitionFolders {
     return folder.resolve(group + ".part");
   }
 
-  private boolean wasDeleted(UUID group) {
-    return Files.exists(former.resolve(group.toString()));
+  private boolean wasStarted(UUID group) {
+    return Files.exists(started.resolve(group.toString()));
   }
 
-  /** Deletes what a crash left behind. Must be called before the log is read. */
+  private void markStarted(UUID group) throws IOException {
+    if (!wasStarted(group)) {
+      Files.createDirectories(started);
+      Folders.write(started.resolve(group.toString()), "");
+      Folders.sync(started.toAbsolutePath().getParent());
+    }
+  }
+
+  /**
+   * Deletes what a crash left behind, and the remains of replicas that lost their log. Must be
+   * called before the log is read.
+   */
   void clean() throws IOException {
     if (Files.exists(folder)) {
       try (var unfinished = Files.newDirectoryStream(folder, "*.part")) {
         for (var each : unfinished) {
           Folders.delete(each);
         }
+      }
+    }
+    for (var group : list()) {
+      var path = of(group);
+      if (wasStarted(group) && !IndexFolder.hasLog(path) && !ReplicaResync.isPending(path)) {
+        LOG.warn("index replica in {}: its log is missing, so it waits for a resync", path);
+        Files.move(path, unfinished(group));
+        Folders.delete(unfinished(group));
       }
     }
   }
@@ -101,7 +121,7 @@ final class PartitionFolders {
    */
   synchronized boolean create(Partition created, RocksRowStore.Copy rows) throws IOException {
     var group = created.group();
-    if (!created.replicaIds().contains(replica) || Files.exists(of(group)) || wasDeleted(group)) {
+    if (!created.replicaIds().contains(replica) || Files.exists(of(group)) || wasStarted(group)) {
       return false;
     }
     long start = System.nanoTime();
@@ -128,13 +148,12 @@ final class PartitionFolders {
   }
 
   /** Creates the folder of a replica that receives its rows from the others, unless it exists. */
-  synchronized void createEmpty(UUID group) throws IOException {
+  synchronized void createEmpty(UUID group, IndexMembers.Standing standing) throws IOException {
     if (Files.notExists(of(group))) {
       var part = unfinished(group);
       Folders.delete(part);
-      IndexFolder.open(part, replica, group).close();
-      if (wasDeleted(group)) {
-        ReplicaResync.begin(part);
+      try (var empty = IndexFolder.open(part, replica, group)) {
+        ReplicaResync.join(empty, standing, wasStarted(group));
       }
       finish(group);
       observer.completed(Step.INVITED);
@@ -148,7 +167,8 @@ final class PartitionFolders {
   }
 
   /**
-   * Turns copied rows into those of the new partition, unless this was done before.
+   * Turns copied rows into those of the new partition, unless this was done before. Must be called
+   * before Ratis starts the replica.
    *
    * @return empty if the rows are not those of the split: then the log or a snapshot names the
    *     members
@@ -166,14 +186,15 @@ final class PartitionFolders {
       copy.installedPosition(position);
       observer.completed(Step.BEGUN);
     }
+    Files.createDirectories(copy.log());
+    Folders.sync(copy.path());
+    markStarted(copy.group());
     return copy.installedPosition().term() == FIRST_TERM ? rows.bounds().own() : Optional.empty();
   }
 
   /** Deletes the folder of a closed replica. */
   void delete(UUID group) throws IOException {
-    Files.createDirectories(former);
-    Folders.write(former.resolve(group.toString()), "");
-    Folders.sync(former.toAbsolutePath().getParent());
+    markStarted(group);
     Files.move(of(group), unfinished(group));
     Folders.sync(folder);
     observer.completed(Step.LEFT);

@@ -1,12 +1,14 @@
 package ninebark.metadata.raft;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -27,13 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server's replicas of all partitions except the first one.
+ * This server's replicas of data partitions.
  *
  * <p>When the entry that splits a partition is applied, its rows are copied by hard links. Later
  * entries are applied meanwhile, but reach the disk only when the copy is durable. So each replica
  * creates the new partition from the same state, also if it crashes meanwhile: it then finds the
  * split as its last applied entry, or applies it again. A server that gets a partition later is
- * invited by its leader.
+ * invited by its leader, and so is one that lost its replica.
  *
  * <p>Threads: the updater's begins a copy, others finish it and start replicas.
  */
@@ -92,6 +94,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
   private final PartitionFolders folders;
   private final Observer observer;
   private final Map<UUID, PartitionReplica> replicas = new ConcurrentHashMap<>();
+
+  /** The groups whose invitation is being handled. */
+  private final Set<UUID> joining = ConcurrentHashMap.newKeySet();
+
   private final BackgroundLoop trimLoop =
       new BackgroundLoop("partition-trim", RETRY_INTERVAL, this::trim);
 
@@ -133,6 +139,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
    */
   CompletableFuture<Void> create(ReplicaRows rows) throws IOException {
     observer.completed(Step.APPLIED);
+    if (ReplicaResync.precedesJoin(rows.folder(), rows.applied().index())) {
+      // This server may have had the new partition before it lost its files.
+      return CompletableFuture.completedFuture(null);
+    }
     var row = rows.store().live().get(Family.SYSTEM, RowKeys.SPLIT).orElseThrow();
     var created = RecordRow.PARTITION.decode(RowKeys.SPLIT, row).own().orElseThrow();
     return rows.store()
@@ -215,7 +225,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
               try {
                 join(InvitationFormat.decode(invitation));
                 done.complete(new byte[0]);
-              } catch (IOException | RuntimeException e) {
+              } catch (IOException e) {
+                LOG.warn("cannot start the replica of a partition yet: {}", e.getMessage());
+                done.completeExceptionally(e);
+              } catch (RuntimeException e) {
                 LOG.error("cannot start the replica of a partition", e);
                 done.completeExceptionally(e);
               }
@@ -223,15 +236,40 @@ final class Partitions implements IndexInspector, AutoCloseable {
     return done;
   }
 
-  private synchronized void join(Partition partition) throws IOException {
+  private void join(Partition partition) throws IOException {
+    var group = partition.group();
+    if (!joining.add(group)) {
+      return;
+    }
+    try {
+      if (needsFolder(partition)) {
+        // This may take long, so it holds no lock.
+        var standing = server.orElseThrow().standing(group);
+        synchronized (this) {
+          if (!isClosed) {
+            folders.createEmpty(group, standing);
+            start(group);
+          }
+        }
+      }
+    } finally {
+      joining.remove(group);
+    }
+  }
+
+  /** Passes an invitation to the replica; returns true if there is none, and none is to come. */
+  private synchronized boolean needsFolder(Partition partition) throws IOException {
     forgetDeleted();
     var known = replicas.get(partition.group());
     if (known != null) {
       known.invite();
-    } else if (!isClosed && all().stream().noneMatch(each -> willSplit(each, partition))) {
-      folders.createEmpty(partition.group());
-      start(partition.group());
+      return false;
     }
+    if (Files.exists(folders.of(partition.group()))) {
+      start(partition.group());
+      return false;
+    }
+    return !isClosed && all().stream().noneMatch(each -> willSplit(each, partition));
   }
 
   /**

@@ -187,6 +187,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     try {
       requireGroup(path, folder, configured);
       var hardState = new HardState(folder, !resync);
+      if (!resync && !(configured instanceof ReplicaMembership.Standalone)) {
+        hardState.requireLog();
+      }
       hardState.check();
       if (resync) {
         ReplicaResync.deleteData(folder);

@@ -147,6 +147,7 @@ final class RaftReplica implements AutoCloseable {
     var service = new ReplicaService();
     var groups = new HostedGroups();
     groups.add(groupId, hardState, stateMachine);
+    groups.serve(groupId);
     RaftGroup group;
     Parameters parameters;
     switch (replicaMembership) {
@@ -253,6 +254,7 @@ final class RaftReplica implements AutoCloseable {
       }
       ElectionTimeouts.install(server.getDivision(id));
     }
+    groups.serve(id);
     var replica =
         new RaftReplica(
             config,
@@ -672,6 +674,7 @@ final class RaftReplica implements AutoCloseable {
     if (isRoot) {
       server.close();
     } else {
+      groups.refuse(division.getMemberId().getGroupId());
       var remove =
           GroupManagementRequest.newRemove(
               clientId,

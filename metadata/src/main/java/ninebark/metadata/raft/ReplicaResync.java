@@ -3,24 +3,31 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
+import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.file.Folders;
 
 /**
- * Re-syncs a replica with damaged files from the other replicas.
+ * Resyncs a replica with damaged or lost files from the other replicas.
  *
  * <p>The hard state is kept; rows and log are deleted. Until the replica has received all entries
  * again, it lacks entries that it had acknowledged. A leader elected with its vote could then lack
  * acknowledged changes. So it neither votes nor starts elections until it has applied an entry that
  * the group committed after the re-sync began.
  *
+ * <p>A replica without files cannot know whether it had some. So it asks the group before it
+ * starts, see {@link #join}.
+ *
  * <pre>
+ * joined    text: "ninebark-joined 1", "index N", crc32c: the folder was empty at this log index
  * resync    text: "ninebark-resync 1", crc32c: exists from the decision to re-sync until the end
  * </pre>
  */
 final class ReplicaResync {
   private static final int VERSION = 1;
+  private static final Pattern JOINED = Pattern.compile("ninebark-joined 1\nindex (\\d{1,18})\n");
 
   private ReplicaResync() {}
 
@@ -36,6 +43,36 @@ final class ReplicaResync {
   /** Marks the replica's files as damaged; the next start deletes them. */
   static void begin(Path path) throws IOException {
     ChecksummedText.write(marker(path), "ninebark-resync " + VERSION + "\n");
+  }
+
+  /**
+   * Prepares the folder of a replica that has no log. It is resynced if an earlier replica with its
+   * id may have voted or acknowledged entries.
+   *
+   * @param standing read after any earlier replica with this id had ended
+   * @param hasExisted true if this server remembers such a replica
+   */
+  static void join(IndexFolder folder, IndexMembers.Standing standing, boolean hasExisted)
+      throws IOException {
+    if (standing.isMember() || hasExisted) {
+      begin(folder.path());
+      HardState.restoreIfMissing(folder, standing.term());
+    }
+    ChecksummedText.write(
+        folder.path().resolve("joined"),
+        "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
+  }
+
+  /** Returns true if an earlier replica with this id may have applied this entry. */
+  static boolean precedesJoin(IndexFolder folder, long logIndex) throws IOException {
+    var file = folder.path().resolve("joined");
+    try {
+      return Files.exists(file)
+          && logIndex <= Long.parseLong(ChecksummedText.read(file, VERSION, JOINED).group(1));
+    } catch (DamagedIndexException _) {
+      // No other replica has this file, and this result is always safe.
+      return true;
+    }
   }
 
   /** Ends the re-sync of a closed replica that has caught up. */

@@ -146,6 +146,10 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
         folder.installed());
   }
 
+  IndexFolder folder() {
+    return folder;
+  }
+
   /** Threads: the updater's, which alone replaces the store. */
   RocksRowStore store() {
     return store;

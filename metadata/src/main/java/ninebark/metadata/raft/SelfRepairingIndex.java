@@ -16,8 +16,10 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upgrade;
+import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
@@ -141,6 +143,13 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   }
 
   private static RaftIndex openReplica(Opening opening) throws IOException {
+    if (opening.replicaMembership instanceof ReplicaMembership.JoiningMember joining
+        && !IndexFolder.hasLog(opening.path)) {
+      var standing = awaitStanding(joining, opening.options.clock());
+      try (var folder = IndexFolder.open(opening.path, joining.self(), joining.groupId())) {
+        ReplicaResync.join(folder, standing, false);
+      }
+    }
     if (!ReplicaResync.isPending(opening.path)) {
       try {
         return opening.open(false);
@@ -167,6 +176,26 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     }
     LOG.warn("index replica in {}: re-syncing from the other replicas", opening.path);
     return opening.open(true);
+  }
+
+  private static IndexMembers.Standing awaitStanding(
+      ReplicaMembership.JoiningMember joining, InstantSource clock) throws IOException {
+    var deadline = Deadline.after(OTHERS_TIMEOUT);
+    try (var members = members(joining)) {
+      while (true) {
+        try {
+          return members.standing(joining.self(), clock);
+        } catch (IOException failure) {
+          if (deadline.left().isZero()) {
+            throw new IOException(
+                "index replica %s: has no files, and joins only a running index. Start the other replicas first (%s)"
+                    .formatted(joining.self(), failure.getMessage()),
+                failure);
+          }
+        }
+        pause();
+      }
+    }
   }
 
   private static DamagedIndexException withAdvice(Path path, DamagedIndexException damage) {

@@ -16,11 +16,12 @@ import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -85,39 +86,52 @@ public final class SyncedGrpc implements RpcType {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The caller of the proxy gets the future.
     private Object invoke(RaftServer server, Method method, Object[] arguments) throws Throwable {
-      if (method.getName().equals("appendEntriesAsync")) {
-        var request = (AppendEntriesRequestProto) arguments[0];
-        boolean isHeartbeat = request.getEntriesCount() == 0;
-        var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
-        return response.thenApply(
-            reply -> saveTermOf(reply, groups.hardState(request.getServerRequest())));
-      }
-      Object result;
-      try {
-        result = method.invoke(server, arguments);
-      } catch (InvocationTargetException e) {
-        throw e.getCause();
-      }
-      return switch (result) {
-        case RequestVoteReplyProto reply -> {
-          var request = (RequestVoteRequestProto) arguments[0];
+      return switch (arguments == null ? null : arguments[0]) {
+        case AppendEntriesRequestProto request -> {
           var hardState = groups.hardState(request.getServerRequest());
-          boolean voted = !request.getPreVote() && reply.getServerReply().getSuccess();
-          if (voted) {
-            hardState.save();
-          } else {
-            hardState.saveTerm(reply.getTerm());
-          }
-          yield hardState.mayVote() ? reply : refused(reply);
+          boolean isHeartbeat = request.getEntriesCount() == 0;
+          var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
+          yield response.thenApply(reply -> saveTermOf(reply, hardState));
         }
-        case InstallSnapshotReplyProto reply -> {
-          var request = ((InstallSnapshotRequestProto) arguments[0]).getServerRequest();
-          groups.hardState(request).saveTerm(reply.getTerm());
-          forgetAppend(request);
+        case RequestVoteRequestProto request -> vote(server, request);
+        case InstallSnapshotRequestProto request -> {
+          var hardState = groups.hardState(request.getServerRequest());
+          var reply = server.installSnapshot(request);
+          hardState.saveTerm(reply.getTerm());
+          forgetAppend(request.getServerRequest());
           yield reply;
         }
-        case null, default -> result;
+        case StartLeaderElectionRequestProto request -> {
+          if (!groups.hardState(request.getServerRequest()).mayVote()) {
+            throw new ServerNotReadyException(server.getId() + ": does not lead before its resync");
+          }
+          yield server.startLeaderElection(request);
+        }
+        case null, default -> {
+          try {
+            yield method.invoke(server, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        }
       };
+    }
+
+    private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request)
+        throws IOException {
+      var hardState = groups.hardState(request.getServerRequest());
+      // A founder that starts late cannot be told from one that lost its folder. Ratis ignores
+      // such votes, but only if the candidate knows of committed entries, which a crash erases.
+      if (!hardState.knowsTerm() && request.getCandidateLastEntry().getTerm() > 0) {
+        throw new ServerNotReadyException(server.getId() + ": does not vote without a log");
+      }
+      var reply = server.requestVote(request);
+      if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
+        hardState.save();
+      } else {
+        hardState.saveTerm(reply.getTerm());
+      }
+      return hardState.mayVote() ? reply : refused(reply);
     }
 
     private synchronized CompletableFuture<AppendEntriesReplyProto> append(

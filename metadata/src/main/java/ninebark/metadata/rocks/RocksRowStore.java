@@ -450,9 +450,10 @@ public final class RocksRowStore implements AutoCloseable {
 
   /**
    * Never lowers the position: of two concurrent flushes, the one that began first may end last.
+   * The same index has another term when a new log continues from these rows.
    */
   private synchronized void raiseFlushed(AppliedPosition position) {
-    if (position.index() > flushed.index()) {
+    if (position.index() >= flushed.index()) {
       flushed = position;
     }
   }
