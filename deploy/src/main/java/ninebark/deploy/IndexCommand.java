@@ -60,14 +60,14 @@ final class IndexCommand extends CommandGroup {
 
     ClusterIndex replicas() throws IOException, ConfigException {
       var config = ConfigFile.read(file).cluster();
-      return ClusterIndex.of(ClusterIdentity.of(config, Set.of()), config)
-          .orElseThrow(
-              () ->
-                  new ConfigException(
-                      file.toString(),
-                      List.of(
-                          "cluster.index-replicas: found none, expected the replicas of the"
-                              + " cluster")));
+      if (config.indexReplicas().isEmpty()) {
+        throw new ConfigException(
+            file.toString(),
+            List.of(
+                "cluster.index-replicas: found none, expected the replicas of a cluster; the index"
+                    + " of a single server has one replica and one partition"));
+      }
+      return ClusterIndex.of(ClusterIdentity.of(config, Set.of()), config).orElseThrow();
     }
 
     IndexMembers connect() throws IOException, ConfigException {

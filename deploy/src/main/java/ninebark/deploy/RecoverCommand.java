@@ -57,7 +57,7 @@ final class RecoverCommand extends CommandGroup {
       """
 
       Start this replica, then the gateways: it is the only one now. Add others soon: start each
-      with an empty data folder and 'index-joins: true' under 'cluster', then run
+      without its folder 'index' and with 'index-joins: true' under 'cluster', then run
       'ninebark index add NAME HOST:PORT AZ --config FILE'.
       """;
 
@@ -70,9 +70,10 @@ final class RecoverCommand extends CommandGroup {
         "The server must be stopped. An existing index is never changed, unless it is" + " empty.",
         "",
         "In a cluster: stop the gateways and the remaining replicas, keep the storage nodes"
-            + " running, and list them in the configuration of one replica. Nodes that joined by"
+            + " running, and list them in the configuration of one replica. A process with both roles runs"
+            + " with '--roles storage' meanwhile. Nodes that joined by"
             + " 'node add' are found in the snapshot. The recovered replica is the only one;"
-            + " others join it with empty data folders.",
+            + " others join it without their folders 'index'.",
         ""
       })
   int index(
@@ -167,7 +168,10 @@ final class RecoverCommand extends CommandGroup {
               : Optional.of(ClusterIdentity.of(config.cluster(), EnumSet.of(ProcessRole.INDEX)));
       var replicaMembership = replicaMembership(config, membership);
       var data =
-          resources.add(DataFolder.open(config.data(), membership.map(ClusterIdentity::cluster)));
+          resources.add(
+              membership.isPresent()
+                  ? DataFolder.openForRecovery(config.data(), membership.get().cluster())
+                  : DataFolder.open(config.data()));
       var memory = resources.add(new RocksMemory(config.metadataCacheBytes()));
       if (IndexRecovery.hasData(data.index(), replicaMembership, memory, IndexLimits.DEFAULT)) {
         throw new IOException(

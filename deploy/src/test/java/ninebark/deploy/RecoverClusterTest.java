@@ -23,6 +23,7 @@ import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.plan.ClusterIdentity;
+import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -224,7 +225,10 @@ class RecoverClusterTest {
         .hasMessageContaining("ninebark recover index");
 
     var first = replicaConfig(1, false);
-    assertThat(Main.run("recover", "index", "--config", first.toString())).isZero();
+    // A process with both roles must go on as a storage node, and locks its data folder.
+    try (var _ = DataFolder.open(folder.resolve("index-1"))) {
+      assertThat(Main.run("recover", "index", "--config", first.toString())).isZero();
+    }
     try (var _ = start(first, ProcessRole.INDEX)) {
       readAll();
       try (var _ = start(replicaConfig(2, true), ProcessRole.INDEX)) {

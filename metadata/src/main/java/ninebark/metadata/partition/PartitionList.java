@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.metadata.Index;
@@ -36,6 +37,11 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
     /** Returns the number of the partition; 0 for the first one. */
     public long number() {
       return partition.map(Partition::number).orElse(0L);
+    }
+
+    /** Returns true if no leader responded. Size and load are then those of an earlier time. */
+    public boolean isDown() {
+      return use.members().responsive().isEmpty();
     }
 
     /** Returns the names of the servers that have the partition, and of one that gets it. */
@@ -115,6 +121,24 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
         rows.stream().anyMatch(Row::needsSplit)
             ? SplitObstacles.find(index, rows)
             : Optional.empty());
+  }
+
+  /** Returns earlier rows, in which a partition is down. It is added if it was never measured. */
+  public static List<Row> withDown(List<Row> earlier, Partition down, SplitLimits limits) {
+    var rows = new ArrayList<>(earlier);
+    if (rows.stream().noneMatch(row -> row.number() == down.number())) {
+      var members = new PartitionUse.Members("", down.replicaIds(), Set.of(), true);
+      var use = new PartitionUse(members, 0, 0, 0, Optional.empty(), true, Optional.empty());
+      rows.add(new Row(Optional.of(down), Optional.empty(), use, Optional.empty(), limits));
+    }
+    rows.replaceAll(
+        row -> {
+          var silent = new PartitionUse.Members("", row.use.members().all(), Set.of(), true);
+          return row.number() == down.number()
+              ? new Row(row.partition, row.from, row.use.withMembers(silent), row.hotKey, limits)
+              : row;
+        });
+    return List.copyOf(rows);
   }
 
   /** Returns a key as in addresses of S3. */

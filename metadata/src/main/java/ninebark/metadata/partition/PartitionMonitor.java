@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
+import ninebark.metadata.raft.PartitionDownException;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -81,7 +82,13 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
   }
 
   private Duration refresh() throws IOException {
-    newest = PartitionList.read(index, limits).partitions();
+    try {
+      newest = PartitionList.read(index, limits).partitions();
+    } catch (PartitionDownException down) {
+      LOG.warn("index: {}", down.getMessage());
+      newest = PartitionList.withDown(newest, down.partition(), limits);
+      return SHORT_INTERVAL;
+    }
     Map<Tags, Double> sizes = new HashMap<>();
     Map<Tags, Double> loads = new HashMap<>();
     for (var row : newest) {

@@ -2,6 +2,7 @@ package ninebark.metadata.raft;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -526,7 +527,15 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   private Optional<PartitionClient> nextOf(PartitionClient partition) throws IOException {
-    var next = readNext(partition);
+    Optional<Partition> next;
+    try {
+      next = readNext(partition);
+    } catch (EndedException | InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      var named = known.get(partition);
+      throw named == null ? e : new PartitionDownException(named, e);
+    }
     return next.isEmpty() ? Optional.empty() : Optional.of(learn(next));
   }
 

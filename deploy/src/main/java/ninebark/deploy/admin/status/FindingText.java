@@ -15,6 +15,10 @@ enum FindingText {
       Level.CRITICAL,
       "the index does not respond: {no leader}",
       "start the index replicas that are offline: a majority must run"),
+  PARTITION_DOWN(
+      Level.CRITICAL,
+      "partition {1} of the index is down: it has no leader among {index-1, index-2, index-3}",
+      "start these servers; if they run, read their logs"),
   INDEX_DAMAGED(
       Level.CRITICAL,
       "a file of the index is damaged: {000012.sst}",

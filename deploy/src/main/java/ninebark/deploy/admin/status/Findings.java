@@ -107,6 +107,10 @@ final class Findings {
           if (partition.number() == 0) {
             continue;
           }
+          if (partition.isDown()) {
+            report(FindingText.PARTITION_DOWN, partition.number(), partition.replicas());
+            continue;
+          }
           for (var silent : reported.silentIn(partition)) {
             report(FindingText.PARTITION_REPLICA_OFFLINE, partition.number(), silent);
           }

@@ -57,7 +57,10 @@ sealed interface Replicas {
     /** Returns these replicas, which have the first partition, and those of each other one. */
     Stream<Reported> groups(List<PartitionList.Row> partitions) {
       return Stream.concat(
-          Stream.of(this), partitions.stream().skip(1).map(row -> of(row).without(silentIn(row))));
+          Stream.of(this),
+          partitions.stream()
+              .filter(row -> row.number() != 0)
+              .map(row -> of(row).without(silentIn(row))));
     }
 
     /** Returns the servers that are online, but whose replica of a partition does not respond. */

@@ -59,6 +59,11 @@ public record ClusterConfig(
     if (diskCount < 1 || diskCount > 256) {
       throw new IllegalArgumentException("disk-count: found " + diskCount + ", expected 1 to 256");
     }
+    if (indexReplicas.isEmpty() && !partitionLimits.equals(SplitLimits.DEFAULT)) {
+      throw new IllegalArgumentException(
+          "partition-limits: found limits, but no index-replicas; the index of a single server is"
+              + " never split");
+    }
     var names = new HashSet<String>();
     for (var each : nodes) {
       if (!names.add(each.name())) {

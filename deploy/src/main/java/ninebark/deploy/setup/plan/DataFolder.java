@@ -31,6 +31,8 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   static final String FORMAT = "ninebark data folder, format 3";
 
   private static final String FORMAT_FILE = "FORMAT";
+  private static final String LOCK = "LOCK";
+  private static final String RECOVERY_LOCK = "LOCK.recovery";
   private static final String PROBE = "FORMAT.probe";
 
   /** Name of the folder of the index. */
@@ -49,6 +51,19 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
    * Opens the folder of a cluster. If none is expected, any fits, and a new folder gets a new one.
    */
   public static DataFolder open(Path root, Optional<UUID> expected) throws IOException {
+    return open(root, expected, LOCK);
+  }
+
+  /**
+   * Opens the folder of a cluster's process to recover its index. That process may run meanwhile as
+   * a storage node, whose disks the recovery needs. The folder of the index has its own lock.
+   */
+  public static DataFolder openForRecovery(Path root, UUID cluster) throws IOException {
+    return open(root, Optional.of(cluster), RECOVERY_LOCK);
+  }
+
+  private static DataFolder open(Path root, Optional<UUID> expected, String lockFile)
+      throws IOException {
     if (Files.exists(root) && !Files.isDirectory(root)) {
       throw new IOException("data folder " + root + ": found a file, expected a folder");
     }
@@ -59,7 +74,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
       requireOwner(root);
     }
     PrivateFolder.restrict(root);
-    var lock = lock(root);
+    var lock = lock(root, lockFile);
     try {
       var cluster = cluster(root, expected.orElseGet(UUID::randomUUID));
       if (expected.isPresent() && !expected.get().equals(cluster)) {
@@ -105,9 +120,9 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
     Files.delete(probe);
   }
 
-  private static FileChannel lock(Path root) throws IOException {
+  private static FileChannel lock(Path root, String file) throws IOException {
     var channel =
-        FileChannel.open(root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel.open(root.resolve(file), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
       if (channel.tryLock() != null) {
         return channel;
@@ -140,7 +155,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
 
   /** Refuses a folder with foreign files, so that a wrong path does no harm. */
   private static void refuseForeignFiles(Path root) throws IOException {
-    var found = foreignContent(root, Set.of("LOCK"));
+    var found = foreignContent(root, Set.of(LOCK, RECOVERY_LOCK));
     if (found.isPresent()) {
       throw new IOException(
           "data folder %s: found %s, expected an empty folder or the data folder of a server"

@@ -33,9 +33,9 @@ public final class IndexBootstrapGuard {
     if (!disksWithData.isEmpty()) {
       throw new IOException(
           ("the index replica is missing in %s, but disk %s holds shards, so this cluster has an"
-                  + " index. If other replicas hold it, remove this one with 'ninebark index remove'"
-                  + " if 'ninebark index list' shows it, start this process with cluster.index-joins"
-                  + " and add it with 'ninebark index add'. If all replicas are lost, run 'ninebark"
+                  + " index. If other replicas hold it, start this process with cluster.index-joins: it"
+                  + " resyncs if 'ninebark index list' shows it; otherwise add it with 'ninebark"
+                  + " index add'. If all replicas are lost, run 'ninebark"
                   + " recover index' for one of them first")
               .formatted(index, disksWithData.iterator().next()));
     }

@@ -520,6 +520,21 @@ class StatusEvaluationTest {
   }
 
   @Test
+  void a_partition_without_a_leader_is_critical_while_all_servers_respond() {
+    assertThat(headlineWithOfflineReplicas(0)).startsWith("OK");
+    var down = partition(4, "index-1", "index-2", "index-3").orElseThrow();
+    // A gateway that has just started has no earlier measurement.
+    for (var earlier : List.of(trouble.partitions(), List.<PartitionList.Row>of())) {
+      trouble =
+          only(all -> all.partitions = PartitionList.withDown(earlier, down, SplitLimits.DEFAULT));
+      assertThat(evaluated().headline())
+          .isEqualTo(
+              "CRITICAL: partition 4 of the index is down: it has no leader among index-1,"
+                  + " index-2, index-3");
+    }
+  }
+
+  @Test
   void a_partition_without_a_majority_is_critical_although_the_first_one_has_it() {
     assertThat(headlineWithOfflineReplicas(2))
         .startsWith("CRITICAL")
