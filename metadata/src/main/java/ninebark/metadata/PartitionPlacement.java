@@ -26,8 +26,9 @@ public final class PartitionPlacement {
    * A server of the index.
    *
    * @param freeBytes that its device can store; empty if the server is offline
+   * @param hasMemory false if it has reported that one more partition does not fit into its memory
    */
-  public record Server(Replica replica, OptionalLong freeBytes) {
+  public record Server(Replica replica, OptionalLong freeBytes, boolean hasMemory) {
     public boolean isOnline() {
       return freeBytes.isPresent();
     }
@@ -87,6 +88,19 @@ public final class PartitionPlacement {
     return found;
   }
 
+  /** Returns why these replicas cannot get a new partition; empty if they can. */
+  public static Optional<String> memoryObstacle(List<Server> servers, List<Replica> replicas) {
+    return servers.stream()
+        .filter(each -> !each.hasMemory)
+        .map(each -> each.replica.id())
+        .filter(id -> replicas.stream().anyMatch(each -> each.id().equals(id)))
+        .findFirst()
+        .map(
+            id ->
+                "server %s has no memory for one more partition; raise -Xmx and -XX:MaxDirectMemorySize in NINEBARK_JAVA_OPTS, or merge partitions"
+                    .formatted(id));
+  }
+
   /** Returns the replicas with one more, one less, and one other. */
   private List<List<Replica>> changesOf(Partition partition) {
     var kept = new ArrayList<List<Replica>>();
@@ -100,7 +114,7 @@ public final class PartitionPlacement {
     for (var joiner : servers) {
       // A full device would stop the first partition, too. Compactions need as much again.
       boolean hasRoom = joiner.freeBytes.orElse(0) > 2 * bytes.applyAsLong(partition);
-      if (hasRoom && !present.contains(joiner.replica.id())) {
+      if (hasRoom && joiner.hasMemory && !present.contains(joiner.replica.id())) {
         for (var others : kept) {
           var replicas = new ArrayList<>(others);
           replicas.add(joiner.replica);

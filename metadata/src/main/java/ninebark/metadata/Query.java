@@ -515,6 +515,9 @@ public sealed interface Query<R> {
    */
   record ReadReplicaFreeSpace() implements Query<Long> {}
 
+  /** Returns the number of further partitions for which the queried replica's server has memory. */
+  record ReadReplicaRoom() implements Query<Long> {}
+
   /** Returns the AZ in the queried replica's own configuration. */
   record ReadReplicaAz() implements Query<String> {}
 }

@@ -47,7 +47,8 @@ class PartitionPlacementTest {
             each ->
                 new Server(
                     each,
-                    online.contains(each.id()) ? OptionalLong.of(freeBytes) : OptionalLong.empty()))
+                    online.contains(each.id()) ? OptionalLong.of(freeBytes) : OptionalLong.empty(),
+                    true))
         .toList();
   }
 
@@ -135,6 +136,18 @@ class PartitionPlacementTest {
         .isEmpty();
     assertThat(new PartitionPlacement(servers, partitions(2, servers(3)), _ -> 99).next())
         .isPresent();
+  }
+
+  @Test
+  void a_server_without_memory_gets_no_partition_by_a_move_or_split() {
+    var servers = new ArrayList<>(withRoom(servers(4), ids(servers(4)), 200));
+    assertThat(new PartitionPlacement(servers, partitions(1, servers(3)), _ -> 1).next())
+        .isPresent();
+    servers.set(3, new Server(servers(4).getLast(), OptionalLong.of(200), false));
+    assertThat(new PartitionPlacement(servers, partitions(1, servers(3)), _ -> 1).next()).isEmpty();
+    assertThat(PartitionPlacement.memoryObstacle(servers, servers(3))).isEmpty();
+    assertThat(PartitionPlacement.memoryObstacle(servers, servers(4)).orElseThrow())
+        .startsWith("server r3 has no memory");
   }
 
   @Test

@@ -27,10 +27,15 @@ public final class PartitionSplit {
             .flatMap(row -> row.partition().stream())
             .filter(each -> each.from().compareTo(from) <= 0)
             .reduce((_, later) -> later);
+    var servers = balancer.servers();
     var replicas =
         owner.isPresent()
             ? owner.get().replicas()
-            : balancer.servers().stream().map(PartitionPlacement.Server::replica).toList();
+            : servers.stream().map(PartitionPlacement.Server::replica).toList();
+    var obstacle = PartitionPlacement.memoryObstacle(servers, replicas);
+    if (obstacle.isPresent()) {
+      throw new IOException("the index is not split: " + obstacle.get());
+    }
     var split = new Command.SplitPartition(from, UUID.randomUUID(), replicas);
     return switch (index.submit(split)) {
       case Reply.SplitPartition.Split(var created) -> created;

@@ -33,8 +33,17 @@ public record IndexLimits(
 
   private static final int MAX_ENTRY_BYTES = 1 << 20;
 
-  /** A CompleteMultipartUpload of 10,000 parts, or a part of 5 GiB in many stripes, has 500 KiB. */
-  private static final int MAX_COMMAND_BYTES = 4 << 20;
+  /**
+   * A merge has 1 MiB of rows. A CompleteMultipartUpload of 10,000 parts, or a part of 5 GiB in
+   * many stripes, has 500 KiB. Ratis keeps a direct buffer of this size for each replica.
+   */
+  private static final int MAX_COMMAND_BYTES = 2 << 20;
+
+  /** Log files of data partitions are small, because a server keeps two of each in its heap. */
+  private static final int DATA_SEGMENT_BYTES = 1 << 20;
+
+  /** Data partitions may use a third of the heap, and of the direct buffers. */
+  private static final int MEMORY_DIVISOR = 3;
 
   /** For a store in one process of 512 MiB. */
   public static final IndexLimits DEFAULT =
@@ -56,6 +65,17 @@ public record IndexLimits(
 
   int maxCommandBytes() {
     return Math.min(MAX_COMMAND_BYTES, logSegmentBytes);
+  }
+
+  /** Returns the size of a log file of a data partition. */
+  int dataSegmentBytes() {
+    return Math.min(DATA_SEGMENT_BYTES, logSegmentBytes);
+  }
+
+  /** Returns the number of data partitions that fit into a JVM with these limits of its memory. */
+  static long maxDataPartitions(long heapBytes, long directBytes) {
+    return Math.min(heapBytes / (2 * DATA_SEGMENT_BYTES), directBytes / MAX_COMMAND_BYTES)
+        / MEMORY_DIVISOR;
   }
 
   /** Returns limits with other snapshot thresholds and log sizes. */

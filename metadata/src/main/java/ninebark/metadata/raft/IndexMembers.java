@@ -121,9 +121,11 @@ public final class IndexMembers implements AutoCloseable {
     for (var member : list()) {
       var az = configuredAz(member.id());
       var freeBytes = OptionalLong.empty();
+      boolean hasMemory = true;
       if (member.sinceLastResponse().compareTo(MAX_SILENCE) < 0) {
         try {
           az = client.queryReplica(member.id(), new Query.ReadReplicaAz());
+          hasMemory = client.queryReplica(member.id(), new Query.ReadReplicaRoom()) > 0;
           freeBytes =
               OptionalLong.of(client.queryReplica(member.id(), new Query.ReadReplicaFreeSpace()));
         } catch (IOException _) {
@@ -137,7 +139,7 @@ public final class IndexMembers implements AutoCloseable {
               member.address().substring(0, colon),
               Integer.parseInt(member.address().substring(colon + 1)),
               az);
-      servers.add(new PartitionPlacement.Server(replica, freeBytes));
+      servers.add(new PartitionPlacement.Server(replica, freeBytes, hasMemory));
     }
     return List.copyOf(servers);
   }

@@ -25,6 +25,7 @@ import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.storagenode.background.BackgroundLoop;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -321,6 +322,14 @@ final class Partitions implements IndexInspector, AutoCloseable {
         ? IDLE_INTERVAL
         : Duration.ofNanos(
             Math.min(IDLE_INTERVAL.toNanos(), TRIM_REST_FACTOR * (System.nanoTime() - began)));
+  }
+
+  /** Returns the number of further replicas that fit into this process's memory. */
+  long room() {
+    long most =
+        IndexLimits.maxDataPartitions(
+            Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory());
+    return Math.max(0, most - replicas.size());
   }
 
   /** Returns the replicas that run and are healthy. */

@@ -220,9 +220,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         }
         var replica =
             root.isPresent()
-                ? root.get()
-                    .replica
-                    .startBeside(options.limits(), folder, membership, hardState, stateMachine)
+                ? root.get().replica.startBeside(folder, membership, hardState, stateMachine)
                 : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
         try {
           var metrics = new IndexMetrics(options.registry());
@@ -454,6 +452,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return switch (query) {
       case Query.ReadReplicaFreeSpace own ->
           QueryResponseFormat.encode(own, new Response.Success<>(freeSpace.freeBytes()));
+      case Query.ReadReplicaRoom own ->
+          QueryResponseFormat.encode(
+              own, new Response.Success<>(otherPartitions().map(Partitions::room).orElse(0L)));
       case Query.ReadReplicaAz own ->
           QueryResponseFormat.encode(
               own, new Response.Success<>(members().configuredAz(folder.replica())));

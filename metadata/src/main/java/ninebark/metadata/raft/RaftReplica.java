@@ -227,7 +227,6 @@ final class RaftReplica implements AutoCloseable {
 
   /** Starts a replica of another partition in the same Ratis server. */
   RaftReplica startBeside(
-      IndexLimits config,
       IndexFolder folder,
       ReplicaMembership membership,
       HardState hardState,
@@ -245,6 +244,7 @@ final class RaftReplica implements AutoCloseable {
       var properties = server.getProperties();
       RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
       setElectionTimeouts(properties, hardState.mayVote());
+      setSegmentSize(properties, config.dataSegmentBytes());
       var add =
           GroupManagementRequest.newAdd(
               clientId, server.getId(), calls.incrementAndGet(), group, false);
@@ -404,18 +404,11 @@ final class RaftReplica implements AutoCloseable {
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-    RaftServerConfigKeys.Log.setSegmentSizeMax(
-        properties, SizeInBytes.valueOf(config.logSegmentBytes()));
-    RaftServerConfigKeys.Log.setPreallocatedSize(
-        properties, SizeInBytes.valueOf(Math.min(config.logSegmentBytes(), 4 << 20)));
+    setSegmentSize(properties, config.logSegmentBytes());
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(entryLimit(config) + 64));
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
         properties, SizeInBytes.valueOf(entryLimit(config)));
-    // Applied entries are not read again, so two segments in memory are enough.
-    RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);
-    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
-        properties, SizeInBytes.valueOf(config.logSegmentBytes()));
 
     // {@link #snapshotIfDue} applies our own thresholds in bytes and entries.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
@@ -429,6 +422,15 @@ final class RaftReplica implements AutoCloseable {
     // for long.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, millis(1000));
     return properties;
+  }
+
+  private static void setSegmentSize(RaftProperties properties, int bytes) {
+    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(bytes));
+    RaftServerConfigKeys.Log.setPreallocatedSize(
+        properties, SizeInBytes.valueOf(Math.min(bytes, 4 << 20)));
+    // Applied entries are not read again, so two segments in memory are enough.
+    RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);
+    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(bytes));
   }
 
   /** Returns the maximum size of an entry for Ratis, which adds its own fields. */

@@ -186,7 +186,10 @@ public record QueryEvaluator(Rows rows) {
       case Query.ReadClock clock -> IndexState.of(rows).clock();
       case Query.ReadFailedCommands _ -> IndexStateMachine.failedCommandsOf(rows);
       case Query.ReadFeatureLevel level -> RootState.featureLevelOf(rows);
-      case Query.ReadReplicaFeatureLevel _, Query.ReadReplicaFreeSpace _, Query.ReadReplicaAz _ ->
+      case Query.ReadReplicaFeatureLevel _,
+          Query.ReadReplicaFreeSpace _,
+          Query.ReadReplicaRoom _,
+          Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(
               query + ": must be handled by the replica, not by its rows");
     };

@@ -53,6 +53,7 @@ public sealed interface QueryScope {
           Query.ReadFeatureLevel _,
           Query.ReadReplicaFeatureLevel _,
           Query.ReadReplicaFreeSpace _,
+          Query.ReadReplicaRoom _,
           Query.ReadReplicaAz _,
           Query.OfPartition _ ->
           new Root();
