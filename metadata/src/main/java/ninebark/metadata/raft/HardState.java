@@ -41,7 +41,7 @@ final class HardState {
   private volatile long savedTerm = -1;
 
   /**
-   * @param mayVote false for a replica that is being re-synced: it lacks entries that it had
+   * @param mayVote false for a replica that is being resynced: it lacks entries that it had
    *     acknowledged, so it must not vote
    */
   HardState(IndexFolder folder, boolean mayVote) {

@@ -77,7 +77,7 @@ final class PartitionFolders {
   }
 
   /**
-   * Deletes what a crash left behind, and the remains of replicas that lost their log. Must be
+   * Deletes what a crash left behind, and marks replicas that lost their log for a resync. Must be
    * called before the log is read.
    */
   void clean() throws IOException {
@@ -89,11 +89,8 @@ final class PartitionFolders {
       }
     }
     for (var group : list()) {
-      var path = of(group);
-      if (wasStarted(group) && !IndexFolder.hasLog(path) && !ReplicaResync.isPending(path)) {
-        LOG.warn("index replica in {}: its log is missing, so it waits for a resync", path);
-        Files.move(path, unfinished(group));
-        Folders.delete(unfinished(group));
+      if (wasStarted(group) && !IndexFolder.hasLog(of(group))) {
+        ReplicaResync.begin(of(group));
       }
     }
   }

@@ -14,6 +14,7 @@ import ninebark.metadata.IndexInspector;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
+import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * deleted.
  *
  * <p>As the leader, it gives the group the members that {@link Partition#replicas} names. If its
- * files are damaged, it re-syncs them like {@link SelfRepairingIndex}. It deletes itself when the
+ * files are damaged, it resyncs them like {@link SelfRepairingIndex}. It deletes itself when the
  * partition has moved to other servers, or was merged.
  *
  * <p>Threads: safe; only its own loop replaces the open replica. Invariant: files are deleted only
@@ -110,8 +111,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   }
 
   /**
-   * Marks a replica for a re-sync if its damage ends the process, because the same damage would end
-   * it again. Returns a failure that does not blame the first partition.
+   * Marks a replica for a resync if its damage ends the process, because the same damage would end
+   * it again. Returns a failure that does not blame the root partition.
    */
   static Throwable recordDamage(Path path, Throwable failure) {
     if (!SelfRepairingIndex.isDamage(failure)) {
@@ -119,7 +120,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     }
     var reported =
         new IllegalStateException(
-            "index replica in " + path + ": damaged, the next start re-syncs it");
+            "index replica in " + path + ": damaged, the next start resyncs it");
     reported.addSuppressed(failure);
     try {
       ReplicaResync.begin(path);
@@ -254,14 +255,21 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       if (isMember) {
         SelfRepairingIndex.requireHealthyMajority(members, server.id());
       }
+      if (index.isEmpty() && !IndexFolder.hasLog(path)) {
+        // It may have lost its hard state, too.
+        var standing = members.standing(server.id(), server.options().clock());
+        try (var folder = IndexFolder.open(path, server.id(), group)) {
+          ReplicaResync.join(folder, standing, true);
+        }
+      }
     } catch (IOException failure) {
       throw new IOException(
-          "cannot re-sync this replica yet: %s. Start the other replicas of its partition; if they are lost, run 'ninebark recover index'"
+          "cannot resync this replica yet: %s. Start the other replicas of its partition; if they are lost, run 'ninebark recover index'"
               .formatted(failure.getMessage()),
           failure);
     }
     ReplicaResync.begin(path);
-    LOG.warn("index replica in {}: re-syncing from the other replicas", path);
+    LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);
     state = isMember ? State.EMPTIED : State.RESYNCING;
   }
@@ -277,7 +285,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       ReplicaResync.end(path);
       state = State.HEALTHY;
       open(false);
-      LOG.info("index replica in {}: re-synced", path);
+      LOG.info("index replica in {}: resynced", path);
     }
   }
 
@@ -346,7 +354,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     return running().filter(RaftIndex::hasFoundDamage).isPresent();
   }
 
-  /** Inspects the files. If two inspections in a row find damage, the replica is re-synced. */
+  /** Inspects the files. If two inspections in a row find damage, the replica is resynced. */
   @Override
   public Inspection inspect() throws IOException {
     lock.lock();

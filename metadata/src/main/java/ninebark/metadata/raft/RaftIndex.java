@@ -64,7 +64,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private final DivergenceCheck divergence;
   private final IndexMetrics metrics;
 
-  /** True unless the replica is damaged or being re-synced. */
+  /** True unless the replica is damaged or being resynced. */
   private volatile boolean isTrusted;
 
   private volatile boolean closed;
@@ -473,7 +473,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         query,
         isTrusted
             ? new Response.Success<>((long) options.features().level())
-            : new Response.Failure<>("this replica is damaged or being re-synced"));
+            : new Response.Failure<>("this replica is damaged or being resynced"));
   }
 
   /** Executes queries of one message; the leader confirms its leadership once for all of them. */

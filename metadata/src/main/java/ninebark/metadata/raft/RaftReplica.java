@@ -67,7 +67,7 @@ final class RaftReplica implements AutoCloseable {
 
   private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(1);
 
-  /** Longer than re-syncing a replica takes. */
+  /** Longer than resyncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
   private static final long SNAPSHOT_SECONDS = 60;

@@ -15,14 +15,14 @@ import ninebark.storagenode.file.Folders;
  * <p>The hard state is kept; rows and log are deleted. Until the replica has received all entries
  * again, it lacks entries that it had acknowledged. A leader elected with its vote could then lack
  * acknowledged changes. So it neither votes nor starts elections until it has applied an entry that
- * the group committed after the re-sync began.
+ * the group committed after the resync began.
  *
  * <p>A replica without files cannot know whether it had some. So it asks the group before it
  * starts, see {@link #join}.
  *
  * <pre>
  * joined    text: "ninebark-joined 1", "index N", crc32c: the folder was empty at this log index
- * resync    text: "ninebark-resync 1", crc32c: exists from the decision to re-sync until the end
+ * resync    text: "ninebark-resync 1", crc32c: exists from the decision to resync until the end
  * </pre>
  */
 final class ReplicaResync {
@@ -35,7 +35,7 @@ final class ReplicaResync {
     return path.resolve("resync");
   }
 
-  /** Returns true if a re-sync is due or was interrupted. */
+  /** Returns true if a resync is due or was interrupted. */
   static boolean isPending(Path path) {
     return Files.exists(marker(path));
   }
@@ -75,7 +75,7 @@ final class ReplicaResync {
     }
   }
 
-  /** Ends the re-sync of a closed replica that has caught up. */
+  /** Ends the resync of a closed replica that has caught up. */
   static void end(Path path) throws IOException {
     Files.delete(marker(path));
     Folders.sync(path);

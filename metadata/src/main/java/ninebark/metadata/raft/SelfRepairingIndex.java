@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An index replica that re-syncs itself from the other replicas if its own files are damaged.
- * Damage is found at the start, by {@link #inspect}, or when an entry cannot be applied. The other
+ * An index replica that resyncs itself from the other replicas if its own files are damaged. Damage
+ * is found at the start, by {@link #inspect}, or when an entry cannot be applied. The other
  * replicas keep working, and callers here wait for a moment.
  *
  * <p>A damaged standalone replica does not start; its message contains the steps for the operator.
@@ -80,11 +80,11 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     this.panic = panic;
     replica = openReplica(opening);
     state = ReplicaResync.isPending(opening.path) ? State.EMPTIED : State.HEALTHY;
-    repairLoop = new BackgroundLoop("re-sync of the index replica", POLL_INTERVAL, this::run);
+    repairLoop = new BackgroundLoop("resync of the index replica", POLL_INTERVAL, this::run);
   }
 
   /**
-   * Opens the replica as {@link RaftIndex#open} does. A damaged member of a group is re-synced.
+   * Opens the replica as {@link RaftIndex#open} does. A damaged member of a group is resynced.
    *
    * @throws DamagedIndexException if it is damaged and no other replicas have the lost data
    */
@@ -115,7 +115,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   }
 
   /**
-   * Marks the replica for a re-sync, or for a restoration from its mirror, if damage ends the
+   * Marks the replica for a resync, or for a restoration from its mirror, if damage ends the
    * process, because the same damage would end it again.
    */
   private static void recordDamage(
@@ -174,7 +174,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
           opening.replicaMembership,
           new DamagedIndexException("the replica was found damaged before"));
     }
-    LOG.warn("index replica in {}: re-syncing from the other replicas", opening.path);
+    LOG.warn("index replica in {}: resyncing from the other replicas", opening.path);
     return opening.open(true);
   }
 
@@ -219,7 +219,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         if (System.nanoTime() - deadline > 0) {
           throw new DamagedIndexException(
               damage.getMessage()
-                  + ". It is re-synced as soon as a majority of healthy replicas is up to"
+                  + ". It is resynced as soon as a majority of healthy replicas is up to"
                   + " date, but "
                   + failure.getMessage(),
               damage);
@@ -293,7 +293,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         return RETRY_INTERVAL;
       }
       ReplicaResync.begin(opening.path);
-      LOG.warn("index replica in {}: re-syncing from the other replicas", opening.path);
+      LOG.warn("index replica in {}: resyncing from the other replicas", opening.path);
       reopen(true);
       state = State.EMPTIED;
     }
@@ -306,7 +306,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       replica.awaitCaughtUp();
       reopen(false);
       state = State.HEALTHY;
-      LOG.info("index replica in {}: re-synced", opening.path);
+      LOG.info("index replica in {}: resynced", opening.path);
     }
     return POLL_INTERVAL;
   }
@@ -320,7 +320,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       }
       replica = opening.open(resync);
     } catch (IOException | RuntimeException failure) {
-      // The next start continues the re-sync.
+      // The next start continues the resync.
       panic.accept(failure);
       throw failure;
     } finally {
@@ -407,7 +407,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   /**
    * Inspects the files of all replicas in this process. If two inspections in a row find damage,
-   * the replica is re-synced from the others. Without others, the next start restores it from a
+   * the replica is resynced from the others. Without others, the next start restores it from a
    * mirror.
    */
   @Override
@@ -460,7 +460,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     }
   }
 
-  /** Returns true while the replica is damaged or being re-synced. */
+  /** Returns true while the replica is damaged or being resynced. */
   boolean isBeingRepaired() {
     return state != State.HEALTHY;
   }

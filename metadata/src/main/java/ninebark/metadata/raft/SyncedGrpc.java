@@ -120,7 +120,7 @@ public final class SyncedGrpc implements RpcType {
     private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request)
         throws IOException {
       var hardState = groups.hardState(request.getServerRequest());
-      // A founder that starts late cannot be told from one that lost its folder. Ratis ignores
+      // A founder that starts late looks like one that lost its folder. Ratis ignores
       // such votes, but only if the candidate knows of committed entries, which a crash erases.
       if (!hardState.knowsTerm() && request.getCandidateLastEntry().getTerm() > 0) {
         throw new ServerNotReadyException(server.getId() + ": does not vote without a log");

@@ -49,8 +49,6 @@ record PartitionCrash(
     List<Role> crashed,
     Optional<Role> lost,
     Role last) {
-  private static final UUID SECOND = new UUID(1, 2);
-
   /** Small log files are copied quickly. */
   private static final IndexLimits LIMITS =
       IndexLimits.DEFAULT.withSnapshots(100_000, 64 << 20, 100, 1 << 20);
@@ -58,7 +56,7 @@ record PartitionCrash(
   private static final Duration PATIENCE = Duration.ofSeconds(Integer.getInteger("patience", 300));
 
   /** Time in which a wrong majority would elect a leader. A slow machine can only miss a fault. */
-  private static final Duration ELECTION_TIME = Duration.ofSeconds(6);
+  static final Duration ELECTION_TIME = Duration.ofSeconds(6);
 
   enum Change {
     SPLIT(Step.APPLIED, Step.STARTED),
@@ -140,6 +138,7 @@ record PartitionCrash(
   private static final class Run {
     private final PartitionCrash crash;
     private final TestGroup servers;
+    private final UUID second = UUID.randomUUID();
     private final AtomicInteger arrivals = new AtomicInteger();
     private final CompletableFuture<Void> copied = new CompletableFuture<>();
     private volatile boolean isArmed;
@@ -237,14 +236,14 @@ record PartitionCrash(
       var from = new KeyPosition(bucket, RegisterLoad.key(1));
       return client.submit(
           new Command.SplitPartition(
-              from, SECOND, replicas(Role.LEADER, Role.FOLLOWER, Role.OTHER)));
+              from, second, replicas(Role.LEADER, Role.FOLLOWER, Role.OTHER)));
     }
 
     private void change() throws IOException {
       Reply reply =
           switch (crash.change) {
             case SPLIT -> split();
-            case MERGE -> client.submit(new Command.EndPartition(SECOND));
+            case MERGE -> client.submit(new Command.EndPartition(second));
             case MOVE ->
                 client.submit(
                     new Command.PlacePartition(
@@ -257,10 +256,11 @@ record PartitionCrash(
     }
 
     private void crashAtStep(RegisterLoad load) throws Exception {
-      if (crash.step.isPresent()) {
-        // Only one server takes the later steps of a move.
-        int needed = crash.step.get().compareTo(Step.PLACED) > 0 ? 1 : 2;
-        await("the step", () -> arrivals.get() >= needed);
+      if (crash.step.filter(step -> step.compareTo(Step.PLACED) > 0).isPresent()) {
+        // Only one server takes these steps, and a new leader may find its step done.
+        await("the step", () -> arrivals.get() > 0 || isFinished());
+      } else if (crash.step.isPresent()) {
+        await("the step on a majority", () -> arrivals.get() >= 2);
       } else {
         await("the end of the change", this::isFinished);
         load.untilAllWritten(System.nanoTime());
@@ -295,7 +295,7 @@ record PartitionCrash(
       var wanted = new HashSet<>(ids);
       if (crash.change == Change.MOVE) {
         wanted.remove(id(Role.LEADER));
-        var left = servers.folderOf(id(Role.LEADER)).resolve("partitions/" + SECOND);
+        var left = servers.folderOf(id(Role.LEADER)).resolve("partitions/" + second);
         if (Files.exists(left)) {
           return false;
         }

@@ -21,6 +21,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -182,6 +183,19 @@ class PartitionReplicaTest {
       assertThat(inspector.inspect().damage()).isEmpty();
     }
     check(load, all);
+  }
+
+  @Test
+  void a_replica_that_lost_its_log_and_hard_state_is_resynced() throws Exception {
+    start(3);
+    var all = Set.of("r1", "r2", "r3");
+    awaitReplicas(all);
+    servers.crash(List.of("r3"), () -> {});
+    Folders.delete(folderOn("r3").resolve("log"));
+    Files.delete(folderOn("r3").resolve("hard-state"));
+    servers.start("r3");
+    awaitReplicas(all);
+    assertThat(folderOn("r3").resolve("joined")).exists();
   }
 
   @Test

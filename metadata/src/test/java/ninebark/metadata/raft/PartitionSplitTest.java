@@ -1,6 +1,7 @@
 package ninebark.metadata.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -32,6 +33,10 @@ import ninebark.metadata.raft.PartitionCrash.Change;
 import ninebark.metadata.raft.PartitionCrash.Role;
 import ninebark.metadata.raft.Partitions.Step;
 import ninebark.storagenode.file.Folders;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -165,6 +170,15 @@ class PartitionSplitTest {
       client.submit(RaftIndexTest.put(bucket, RegisterLoad.key(4).value(), "moved"));
       assertThat(replicas.panics).isEmpty();
     }
+  }
+
+  /** Ratis logs each other refusal with a stack trace, and each split has a late replica. */
+  @Test
+  void a_replica_that_has_not_started_is_only_not_ready() {
+    var id = RaftGroupIdProto.newBuilder().setId(RaftGroupId.randomId().toByteString());
+    var request = RaftRpcRequestProto.newBuilder().setRaftGroupId(id).build();
+    assertThatThrownBy(() -> new HostedGroups().hardState(request))
+        .isInstanceOf(ServerNotReadyException.class);
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
@@ -15,6 +16,8 @@ import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.RestoredIndex;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -147,6 +150,55 @@ class SelfRepairingIndexTest {
         assertThat(repaired.inspect().damage()).isEmpty();
       }
       assertThat(panics).isEmpty();
+    }
+  }
+
+  @Test
+  void a_member_that_lost_its_folder_is_resynced_when_it_joins() throws Exception {
+    try (var group = new TestGroup(folder, 3, SMALL);
+        var remote = group.connect()) {
+      group.startAll();
+      fill(remote, "a", 5);
+      group.commonHash();
+      group.stop("r3");
+      var place = group.folderOf("r3");
+      Folders.delete(place);
+      fill(remote, "b", 1);
+      try (var repaired =
+          open(
+              place, new ReplicaMembership.JoiningMember(group.group, "r3", TestGroup.PLAINTEXT))) {
+        assertThat(place.resolve("hard-state")).exists();
+        awaitWhole(group, repaired);
+        group.stop("r1");
+        fill(remote, "c", 1);
+      }
+      assertThat(panics).isEmpty();
+    }
+  }
+
+  @Test
+  void a_founder_that_lost_files_does_not_elect_an_outdated_replica() throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var remote = group.connect(IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMinutes(2)))) {
+      group.startAll();
+      var bucket = GroupTest.bucket(remote);
+      group.commonHash();
+      group.crash(List.of("r3"), () -> {});
+      fill(remote, "a", 5);
+      group.crash(List.of("r1", "r2"), () -> {});
+
+      Folders.delete(group.folderOf("r1").resolve("log"));
+      assertThatThrownBy(() -> group.start("r1")).isInstanceOf(DamagedIndexException.class);
+      Folders.delete(group.folderOf("r1"));
+      group.start("r1");
+      var outdated = group.start("r3");
+      var deadline = Deadline.after(PartitionCrash.ELECTION_TIME);
+      TestGroup.await(
+          "time for an election",
+          () -> outdated.isLeader() || deadline.left().isZero() ? true : null);
+      group.start("r2");
+
+      assertThat(remote.query(new Query.CountObjects(bucket.id())).objects()).isEqualTo(5);
     }
   }
 

@@ -32,6 +32,8 @@ import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * One replica that splits its partition and ends after any step, with the files that kill -9
@@ -109,27 +111,32 @@ class SplitRecoveryTest {
   }
 
   /** Applies the log from where the rows are, as Ratis' updater does. */
+  private static void apply(
+      List<byte[]> log, ReplicaRows rows, Partitions partitions, Random flushes)
+      throws IOException {
+    partitions.complete(rows);
+    var creating = CompletableFuture.<Void>completedFuture(null);
+    for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
+      var store = rows.store();
+      var outcome = IndexStateMachine.evaluate(EntryFormat.decode(log.get(at)), store.live());
+      var changes = ((IndexStateMachine.Outcome.Evaluated) outcome).changes();
+      if (rows.write(changes, new AppliedPosition(1, at))) {
+        creating = partitions.create(rows);
+      }
+      if (flushes.nextInt(8) == 0) {
+        rows.flush();
+      }
+    }
+    creating.join();
+  }
+
   private static Outcome run(
       Path path, List<byte[]> log, Random flushes, RocksMemory memory, Partitions.Observer observer)
       throws IOException {
     try (var index = IndexFolder.open(path, "r1", GROUP);
         var rows = ReplicaRows.open(index, memory)) {
       var folders = new PartitionFolders(path, "r1", observer);
-      var partitions = new Partitions(folders, observer);
-      partitions.complete(rows);
-      var creating = CompletableFuture.<Void>completedFuture(null);
-      for (int at = (int) Math.max(0, rows.applied().index() + 1); at < log.size(); at++) {
-        var store = rows.store();
-        var outcome = IndexStateMachine.evaluate(EntryFormat.decode(log.get(at)), store.live());
-        var changes = ((IndexStateMachine.Outcome.Evaluated) outcome).changes();
-        if (rows.write(changes, new AppliedPosition(1, at))) {
-          creating = partitions.create(rows);
-        }
-        if (flushes.nextInt(8) == 0) {
-          rows.flush();
-        }
-      }
-      creating.join();
+      apply(log, rows, new Partitions(folders, observer), flushes);
       try (var next = IndexFolder.open(folders.of(NEXT), "r1", NEXT);
           var created = ReplicaRows.open(next, memory)) {
         var partition = folders.begin(next, created).orElseThrow();
@@ -155,6 +162,28 @@ class SplitRecoveryTest {
       assertThat(refusal.flatMap(MovedException::next))
           .isEqualTo(isMoved ? Optional.of(partition) : Optional.empty());
       assertThat(new QueryEvaluator(next.live()).evaluate(query)).isNotNull();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_replayed_split_does_not_replace_a_lost_replica(boolean isAllLost) throws Exception {
+    var log = entries(new Random(firstSeed));
+    var path = folder.resolve("index");
+    try (var memory = new RocksMemory(8 << 20, 8 << 20)) {
+      var _ = run(path, log, new Random(firstSeed), memory, _ -> {});
+      Folders.delete(path.resolve("rows"));
+      Folders.delete(isAllLost ? path : path.resolve("partitions"));
+      try (var index = IndexFolder.open(path, "r1", GROUP);
+          var rows = ReplicaRows.open(index, memory)) {
+        if (isAllLost) {
+          ReplicaResync.join(index, new IndexMembers.Standing(false, 1, ENTRIES), false);
+        }
+        var folders = new PartitionFolders(path, "r1", _ -> {});
+        apply(log, rows, new Partitions(folders, _ -> {}), new Random(firstSeed));
+        assertThat(rows.bounds().next()).isPresent();
+        assertThat(folders.list()).isEmpty();
+      }
     }
   }
 

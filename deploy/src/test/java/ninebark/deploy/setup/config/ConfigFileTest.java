@@ -148,6 +148,13 @@ class ConfigFileTest {
   }
 
   @Test
+  void a_single_server_refuses_limits_of_partitions() {
+    assertThatThrownBy(
+            () -> ConfigFile.parse("cluster: {partition-limits: {max-bytes: 1 GiB}}", "test"))
+        .hasMessageContaining("partition-limits: found limits, but no index-replicas");
+  }
+
+  @Test
   void all_problems_are_reported_together_with_their_paths() {
     assertThatThrownBy(
             () ->
