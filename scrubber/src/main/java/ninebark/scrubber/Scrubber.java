@@ -152,7 +152,7 @@ public record Scrubber(
         scrub,
         check,
         new RedundancyVerifier(map, reachable, referenceState, repair, isBackgroundLeader, clock),
-        new MissingShardReports(map, repair::losses),
+        new MissingShardReports(map, repair::losses, referenceState),
         failureMonitor,
         load);
   }

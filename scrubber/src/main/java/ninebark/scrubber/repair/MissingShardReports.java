@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
+import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.MissingShards;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -41,6 +44,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
 
   private final CurrentClusterMap map;
   private final Supplier<? extends Collection<StripeLoss>> losses;
+  private final Function<StripeKey, StripeReferenceState> referenceState;
   private final LongSupplier nanos;
   private final BackgroundLoop loop;
   private final ReentrantLock lock = new ReentrantLock();
@@ -54,8 +58,10 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
    * @param losses returns what this process has to repair
    */
   public MissingShardReports(
-      CurrentClusterMap map, Supplier<? extends Collection<StripeLoss>> losses) {
-    this(map, losses, System::nanoTime);
+      CurrentClusterMap map,
+      Supplier<? extends Collection<StripeLoss>> losses,
+      Function<StripeKey, StripeReferenceState> referenceState) {
+    this(map, losses, referenceState, System::nanoTime);
   }
 
   /**
@@ -64,7 +70,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   public MissingShardReports(
       CurrentClusterMap map,
       Supplier<? extends Collection<StripeLoss>> losses,
+      Function<StripeKey, StripeReferenceState> referenceState,
       LongSupplier nanos) {
+    this.referenceState = referenceState;
     this.map = map;
     this.losses = losses;
     this.nanos = nanos;
@@ -93,20 +101,29 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
 
   /** Reports all stripes that this process has to repair. */
   public void renew() throws IOException {
-    Map<GroupId, ShardSet> unverified = new HashMap<>();
+    Map<GroupId, MissingShards> known = new HashMap<>();
     for (PlacementGroup group : map.get().groups()) {
-      unverified.put(group.id(), group.missing().unverifiedShards());
+      known.put(group.id(), group.missing());
     }
     Set<Gap> gaps = new HashSet<>();
     for (var loss : losses.get()) {
-      var group = loss.stripe().group();
-      // An unverified position already counts as missing for all stripes, until its disk is
-      // verified.
-      if (!loss.shards().minus(unverified.getOrDefault(group, ShardSet.EMPTY)).isEmpty()) {
-        gaps.add(new Gap(group, loss.shards()));
+      var gap = new Gap(loss.stripe().group(), loss.shards());
+      if (!gaps.contains(gap) && counts(loss, known.getOrDefault(gap.group, MissingShards.NONE))) {
+        gaps.add(gap);
       }
     }
     report(gaps);
+  }
+
+  private boolean counts(StripeLoss loss, MissingShards known) {
+    // An unverified position already counts as missing for all stripes, until its disk is verified.
+    if (loss.shards().minus(known.unverifiedShards()).isEmpty()) {
+      return false;
+    }
+    // A download of a deleted object finds its shards erased, which is no loss. An upload that is
+    // not committed yet has reported its gap itself.
+    return known.gaps().keySet().stream().anyMatch(gap -> loss.shards().minus(gap).isEmpty())
+        || !referenceState.apply(loss.stripe()).isUnreferenced();
   }
 
   private void report(Set<Gap> gaps) throws IOException {

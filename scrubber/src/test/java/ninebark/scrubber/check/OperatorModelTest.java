@@ -153,7 +153,8 @@ class OperatorModelTest {
               () -> {},
               store.repairConfig,
               Duration.ofNanos(1));
-      missingShards = new MissingShardReports(map, () -> losses, () -> store.nanos);
+      missingShards =
+          new MissingShardReports(map, () -> losses, store::referenceState, () -> store.nanos);
       verifier =
           new RedundancyVerifier(
               map,

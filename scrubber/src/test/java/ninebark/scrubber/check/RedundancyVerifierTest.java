@@ -9,12 +9,14 @@ import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.ReportedLosses;
+import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.StripeReferenceState;
 import org.junit.jupiter.api.Test;
 
 class RedundancyVerifierTest {
   private long nanos;
+  private StripeReferenceState state = StripeReferenceState.UNDECIDED;
 
   /** Returns the repairs that verifying shard 0 requests, if an unreferenced stripe lacks one. */
   private List<ShardSet> repairsIfMissing(int shard) throws IOException, InterruptedException {
@@ -23,7 +25,8 @@ class RedundancyVerifierTest {
     var key = stripe.key().shard(shard);
     store.cluster.assignedDisk(key).lose(key);
     var map = new CurrentClusterMap(store.index, store.cluster.map);
-    new MissingShardReports(map, List::of).report(key.group(), ShardSet.of(0));
+    new MissingShardReports(map, List::of, _ -> StripeReferenceState.UNDECIDED)
+        .report(key.group(), ShardSet.of(0));
     var requested = new ArrayList<ShardSet>();
     var verifier =
         new RedundancyVerifier(
@@ -55,5 +58,23 @@ class RedundancyVerifierTest {
   @Test
   void other_shards_of_an_unreferenced_stripe_are_not_repaired() throws Exception {
     assertThat(repairsIfMissing(SimulatedStore.SCHEME.k())).isEmpty();
+  }
+
+  @Test
+  void erased_shards_that_a_download_of_a_deleted_object_finds_are_no_loss() throws IOException {
+    var store = new SimulatedStore(1);
+    var stripe = store.write();
+    var erased =
+        new StripeLoss(stripe.key(), ShardSet.of(0).with(1).with(2), ShardSet.EMPTY, store.now);
+    var map = new CurrentClusterMap(store.index, store.cluster.map);
+    var reports = new MissingShardReports(map, () -> List.of(erased), _ -> state);
+
+    reports.renew();
+    assertThat(map.get().group(stripe.key().group()).orElseThrow().missing().gaps()).isEmpty();
+
+    state = StripeReferenceState.REFERENCED;
+    reports.renew();
+    assertThat(map.get().group(stripe.key().group()).orElseThrow().missing().gaps())
+        .containsOnlyKeys(erased.shards());
   }
 }
