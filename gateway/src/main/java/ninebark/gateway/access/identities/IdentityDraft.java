@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import ninebark.gateway.access.identities.IamResource.IamIdentity;
 import ninebark.gateway.access.identities.IamResource.Kind;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
@@ -130,16 +131,19 @@ public final class IdentityDraft {
 
   /** Returns the users, groups and roles that have a managed policy, also as their boundary. */
   public List<IamIdentity> holdersOf(String policyArn) {
-    var holders = new ArrayList<IamIdentity>();
-    for (var kind : List.of(Kind.GROUP, Kind.USER, Kind.ROLE)) {
-      for (var each : list(kind)) {
-        var holder = (IamIdentity) each;
-        if (holder.attachedPolicies.contains(policyArn) || holder.boundary.equals(policyArn)) {
-          holders.add(holder);
-        }
-      }
-    }
-    return holders;
+    return identities().stream()
+        .filter(
+            holder ->
+                holder.attachedPolicies.contains(policyArn) || holder.boundary.equals(policyArn))
+        .toList();
+  }
+
+  /** Returns all groups, users and roles. */
+  public List<IamIdentity> identities() {
+    return Stream.of(Kind.GROUP, Kind.USER, Kind.ROLE)
+        .flatMap(kind -> list(kind).stream())
+        .map(IamIdentity.class::cast)
+        .toList();
   }
 
   public void delete(Kind kind, String name) {

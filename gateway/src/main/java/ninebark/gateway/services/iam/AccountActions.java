@@ -88,6 +88,7 @@ final class AccountActions {
     }
     all.removeIf(entry -> !filters.isEmpty() && !filters.contains(entry.filter()));
     var page = call.page(all, Entry::position);
+    var usage = PolicyActions.Usage.of(call);
     for (var element : DETAILS) {
       call.response().open(element);
       for (var entry : page.entries()) {
@@ -95,7 +96,7 @@ final class AccountActions {
           if (entry.resource() instanceof IamIdentity identity) {
             writeIdentity(call, identity);
           } else {
-            PolicyActions.writeDetails(call, (ManagedPolicy) entry.resource());
+            PolicyActions.writeDetails(call, (ManagedPolicy) entry.resource(), usage);
           }
         }
       }

@@ -2,8 +2,10 @@ package ninebark.gateway.services.iam;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import ninebark.gateway.access.identities.BuiltInPolicies;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.IamResource.Kind;
@@ -23,7 +25,7 @@ final class PolicyActions {
   /** Adds the actions by their names. */
   static void addTo(Map<String, Action> actions) {
     actions.put("CreatePolicy", PolicyActions::create);
-    actions.put("GetPolicy", call -> write(call, "Policy", find(call)));
+    actions.put("GetPolicy", call -> write(call, "Policy", find(call), Usage.of(call)));
     actions.put("ListPolicies", PolicyActions::list);
     actions.put("DeletePolicy", PolicyActions::delete);
     actions.put("CreatePolicyVersion", PolicyActions::createVersion);
@@ -82,7 +84,7 @@ final class PolicyActions {
     call.addTags(policy.tags);
     policy.versions.put(1, newVersion(call));
     call.draft().add(policy);
-    write(call, "Policy", policy);
+    write(call, "Policy", policy, Usage.of(call));
   }
 
   private static Version newVersion(Call call) {
@@ -190,34 +192,63 @@ final class PolicyActions {
     if (!scope.equals("Local")) {
       all.addAll(builtIn());
     }
+    var usage = Usage.of(call);
+    var filter = call.optional("PolicyUsageFilter");
+    if (filter.isPresent() || call.optional("OnlyAttached").orElse("").equals("true")) {
+      var used =
+          filter.equals(Optional.of("PermissionsBoundary")) ? usage.boundaries : usage.attachments;
+      all.removeIf(policy -> !used.containsKey(arn(call, policy)));
+    }
+    all.removeIf(policy -> !policy.path.startsWith(call.optional("PathPrefix").orElse("/")));
     call.writePage(
-        "Policies", all, policy -> policy.name, (_, policy) -> write(call, "member", policy));
+        "Policies",
+        all,
+        policy -> policy.name,
+        (_, policy) -> write(call, "member", policy, usage));
   }
 
-  private static void write(Call call, String element, ManagedPolicy policy) {
+  private static void write(Call call, String element, ManagedPolicy policy, Usage usage) {
     call.response().open(element);
-    writeAttributes(call, policy);
+    writeAttributes(call, policy, usage);
     call.response().close(element);
   }
 
   /** Writes a policy with the documents of all its versions. */
-  static void writeDetails(Call call, ManagedPolicy policy) {
+  static void writeDetails(Call call, ManagedPolicy policy, Usage usage) {
     var xml = call.response().open("member");
-    writeAttributes(call, policy);
+    writeAttributes(call, policy, usage);
     xml.open("PolicyVersionList");
     policy.versions.keySet().forEach(number -> writeVersion(call, "member", policy, number));
     xml.close("PolicyVersionList").close("member");
   }
 
-  private static void writeAttributes(Call call, ManagedPolicy policy) {
+  private static String arn(Call call, ManagedPolicy policy) {
     boolean builtIn = policy.created.equals(Instant.EPOCH);
-    var arn = builtIn ? BuiltInPolicies.PREFIX + policy.name : policy.arn(call.draft().account());
+    return builtIn ? BuiltInPolicies.PREFIX + policy.name : policy.arn(call.draft().account());
+  }
+
+  /** The numbers of users, groups and roles that use each policy, by its ARN. */
+  record Usage(Map<String, Integer> attachments, Map<String, Integer> boundaries) {
+    static Usage of(Call call) {
+      var usage = new Usage(new HashMap<>(), new HashMap<>());
+      for (var holder : call.draft().identities()) {
+        holder.attachedPolicies.forEach(arn -> usage.attachments.merge(arn, 1, Integer::sum));
+        usage.boundaries.merge(holder.boundary, 1, Integer::sum);
+      }
+      return usage;
+    }
+  }
+
+  private static void writeAttributes(Call call, ManagedPolicy policy, Usage usage) {
+    var arn = arn(call, policy);
     call.response()
         .text("PolicyName", policy.name)
         .text("PolicyId", policy.id)
         .text("Arn", arn)
         .text("Path", policy.path)
         .text("DefaultVersionId", "v" + policy.defaultVersion)
+        .text("AttachmentCount", usage.attachments.getOrDefault(arn, 0))
+        .text("PermissionsBoundaryUsageCount", usage.boundaries.getOrDefault(arn, 0))
         .text("IsAttachable", true)
         .text("Description", policy.description);
     call.writeTime("CreateDate", policy.created);
