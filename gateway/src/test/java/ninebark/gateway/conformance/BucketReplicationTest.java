@@ -11,6 +11,7 @@ import java.util.Optional;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.archive.TarWriter;
 import ninebark.gateway.protocol.document.MfaDelete;
+import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.parameter.ImportHeaders;
@@ -104,6 +105,39 @@ class BucketReplicationTest {
     assertThat(http.delete(TARGET).status()).isEqualTo(200);
     assertThat(http.get(TARGET).outcome()).isEqualTo("404 ReplicationConfigurationNotFoundError");
     assertThat(http.head(BUCKET + "/in/key").header("x-amz-replication-status")).isEmpty();
+  }
+
+  @Test
+  void rules_of_the_first_schema_need_no_priorities_and_copy_delete_markers() {
+    http.put(BUCKET + "?versioning", ENABLED);
+    var rule =
+        "<Rule><Status>Enabled</Status><Prefix>%s</Prefix><Destination><Bucket>"
+            + arn
+            + "</Bucket></Destination></Rule>";
+    var two = "<ReplicationConfiguration>" + rule + rule + "</ReplicationConfiguration>";
+
+    assertThat(http.put(TARGET, two.formatted("a/", "a/b")).outcome())
+        .isEqualTo("400 InvalidRequest");
+    assertThat(
+            http.put(TARGET, two.formatted("a/", "b/").replace("<Rule>", "<Rule><ID>same</ID>"))
+                .outcome())
+        .isEqualTo("400 InvalidArgument");
+    assertThat(http.put(TARGET, two.formatted("a/", "b/")).outcome()).isEqualTo("200");
+    assertThat(ReplicationDocument.KIND.parser().apply(http.get(TARGET).text()).rules())
+        .hasSize(2)
+        .allMatch(ReplicationDocument.Rule::copiesMarkers);
+  }
+
+  @Test
+  void a_setting_that_is_not_supported_can_be_disabled() {
+    http.put(BUCKET + "?versioning", ENABLED);
+    for (var name : List.of("Metrics", "ReplicationTime")) {
+      var setting =
+          rules(arn, "")
+              .replace("</Bucket>", "</Bucket><" + name + "><Status>%s</Status></" + name + ">");
+      assertThat(http.put(TARGET, setting.formatted("Enabled")).status()).isEqualTo(501);
+      assertThat(http.put(TARGET, setting.formatted("Disabled")).status()).isEqualTo(200);
+    }
   }
 
   @Test

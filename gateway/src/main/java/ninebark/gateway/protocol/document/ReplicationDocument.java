@@ -32,7 +32,7 @@ public record ReplicationDocument(List<Rule> rules) {
 
   private static final int MAX_RULES = 1_000;
 
-  /** Elements of rules and destinations that have no effect here. */
+  /** Elements of rules and destinations that are refused, unless they are disabled. */
   private static final List<String> NOT_SUPPORTED =
       List.of(
           "SseKmsEncryptedObjects",
@@ -43,6 +43,8 @@ public record ReplicationDocument(List<Rule> rules) {
 
   private static final String ENABLED = "Enabled";
   private static final XmlShape STATUS = elements(optional("Status", oneOf(ENABLED, "Disabled")));
+
+  private static final XmlShape MINUTES = elements(optional("Minutes", wholeNumber()));
 
   /** MinIO's clients send empty elements instead of none. */
   private static final XmlShape TAG =
@@ -75,12 +77,22 @@ public record ReplicationDocument(List<Rule> rules) {
                   optional("ExistingObjectReplication", STATUS),
                   optional(
                       "SourceSelectionCriteria",
-                      elements(optional("ReplicaModifications", STATUS))),
+                      elements(
+                          optional("ReplicaModifications", STATUS),
+                          optional("SseKmsEncryptedObjects", STATUS))),
                   required(
                       "Destination",
                       elements(
                           required("Bucket", someText()),
                           optional("Account", anyText()),
+                          optional(
+                              "Metrics",
+                              elements(
+                                  required("Status", anyText()),
+                                  optional("EventThreshold", MINUTES))),
+                          optional(
+                              "ReplicationTime",
+                              elements(required("Status", anyText()), optional("Time", MINUTES))),
                           optional("StorageClass", anyText()))))));
 
   /**
@@ -144,9 +156,15 @@ public record ReplicationDocument(List<Rule> rules) {
     SHAPE.check(root);
     var rules = new ArrayList<Rule>();
     var priorities = new HashSet<String>();
+    var ids = new HashSet<String>();
     for (var element : root.all("Rule")) {
       var rule = rule(element);
-      if (!priorities.add(rule.priority() + " " + rule.destination())) {
+      if (!rule.id().isEmpty() && !ids.add(rule.id())) {
+        throw S3Error.invalidArgument("Rule Id must be unique", "RuleId", rule.id());
+      }
+      if (isOfFirstVersion(element)) {
+        refuseOverlap(rule, rules);
+      } else if (!priorities.add(rule.priority() + " " + rule.destination())) {
         throw S3Error.INVALID_REQUEST.because(
             "Found duplicate priority %d".formatted(rule.priority()));
       }
@@ -159,9 +177,28 @@ public record ReplicationDocument(List<Rule> rules) {
     return new ReplicationDocument(rules);
   }
 
+  /** Returns true for a rule of S3's first schema, which has a prefix and no priority. */
+  private static boolean isOfFirstVersion(XmlElement rule) {
+    return rule.child("Prefix").isPresent()
+        && rule.child("Filter").isEmpty()
+        && rule.child("Priority").isEmpty();
+  }
+
+  private static void refuseOverlap(Rule rule, List<Rule> others) {
+    for (var other : others) {
+      if (other.destination().equals(rule.destination())
+          && (rule.prefix().startsWith(other.prefix())
+              || other.prefix().startsWith(rule.prefix()))) {
+        throw S3Error.INVALID_REQUEST.because(
+            "Found overlapping prefixes '%s' and '%s'".formatted(other.prefix(), rule.prefix()));
+      }
+    }
+  }
+
   private static void refuseUnsupported(XmlElement element) {
     for (var child : element.children()) {
-      if (NOT_SUPPORTED.contains(child.name())) {
+      if (NOT_SUPPORTED.contains(child.name())
+          && !child.optional("Status").equals(Optional.of("Disabled"))) {
         throw S3Error.NOT_IMPLEMENTED.because(
             "A replication rule with " + child.name() + " is not supported.");
       }
@@ -177,7 +214,12 @@ public record ReplicationDocument(List<Rule> rules) {
     and.ifPresent(found -> addTags(found, tags));
     var prefix =
         and.flatMap(found -> found.optional("Prefix"))
-            .or(() -> filter.flatMap(found -> found.optional("Prefix")))
+            .filter(text -> !text.isEmpty())
+            .or(
+                () ->
+                    filter
+                        .flatMap(found -> found.optional("Prefix"))
+                        .filter(text -> !text.isEmpty()))
             .or(() -> rule.optional("Prefix"))
             .orElse("");
     return new Rule(
@@ -186,7 +228,9 @@ public record ReplicationDocument(List<Rule> rules) {
         rule.required("Status").equals(ENABLED),
         prefix,
         tags,
-        isEnabled(rule, "DeleteMarkerReplication"),
+        rule.child("DeleteMarkerReplication").isEmpty()
+            ? isOfFirstVersion(rule)
+            : isEnabled(rule, "DeleteMarkerReplication"),
         isEnabled(rule, "DeleteReplication"),
         isEnabled(rule, "ExistingObjectReplication"),
         rule.child("SourceSelectionCriteria")
