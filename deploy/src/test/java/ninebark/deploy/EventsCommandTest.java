@@ -76,7 +76,7 @@ class EventsCommandTest {
       for (var key : List.of("a", "b")) {
         s3.putObject(put -> put.bucket("photos").key(key), RequestBody.fromString(key));
       }
-      Await.await(TIMEOUT, () -> received.size() == 4);
+      Await.await(TIMEOUT, () -> received.size() == 3);
       assertThat(printed(0, "events", "status", "--admin", admin))
           .containsPattern(ARN + " +" + url + " +command")
           .containsPattern("photos +" + ARN + " +\\d+ +\\d+ s +ok");
@@ -84,7 +84,7 @@ class EventsCommandTest {
       assertThat(
               printed(0, "events", "replay", "photos", ARN, "--from", "1 h ago", "--admin", admin))
           .contains("2 events sent");
-      assertThat(received.subList(4, 6))
+      assertThat(received.subList(3, 5))
           .satisfiesExactly(
               first -> assertThat(first).contains("\"Key\":\"photos/a\""),
               second -> assertThat(second).contains("\"Key\":\"photos/b\""));

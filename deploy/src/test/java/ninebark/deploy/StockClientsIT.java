@@ -372,6 +372,19 @@ class StockClientsIT {
   }
 
   @Test
+  void mc_copies_with_attributes_and_mirrors_each_change() throws Exception {
+    ClientTools.require("mc", MinioServer.isInstalled("mc"));
+    run(
+        "env",
+        "--chdir=" + folder,
+        "MC_CONFIG_DIR=" + folder.resolve("mc"),
+        MINIO_SCRIPTS.resolve("mirror.sh").toString(),
+        store.endpoint().toString(),
+        StoreProcess.ACCESS_KEY,
+        StoreProcess.SECRET_KEY);
+  }
+
+  @Test
   void minio_js_finds_its_extensions() throws Exception {
     ClientTools.require("minio-js", Files.exists(MINIO.resolve("js/node_modules/minio")));
     run(

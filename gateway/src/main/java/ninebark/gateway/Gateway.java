@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -180,8 +179,7 @@ public final class Gateway implements Worker.Owner {
       AuditLog audit,
       MeterRegistry registry)
       throws IOException {
-    var hostId = new byte[24];
-    random.nextBytes(hostId);
+
     LongSupplier contentIds = () -> random.nextLong() & Long.MAX_VALUE;
     var copies =
         new IdentityCopies(
@@ -275,15 +273,8 @@ public final class Gateway implements Worker.Owner {
             authorizer);
     var pipeline =
         new RequestPipeline(
-            config,
-            identities,
-            services,
-            authorizer,
-            handlers,
-            documents,
-            clock,
-            Base64.getEncoder().encodeToString(hostId),
-            recorder);
+            config, identities, services, authorizer, handlers, documents, clock, recorder);
+
     var memory = new ClientMemory(config.clientMemoryBytes());
     Gauge.builder("ninebark.s3.clients.bytes", memory, used -> (double) used.reservedBytes())
         .description("Memory reserved for requests and responses of clients")
@@ -399,6 +390,11 @@ public final class Gateway implements Worker.Owner {
   public void startBackgroundWork(BooleanSupplier isActive) {
     feeds.start(isActive);
     inventories.start(isActive);
+  }
+
+  /** Returns the access logs of buckets. */
+  public BucketLogs bucketLogs() {
+    return recorder.bucketLogs();
   }
 
   public RunningReads runningReads() {

@@ -22,7 +22,6 @@ import ninebark.gateway.protocol.document.InventoryDocument;
 import ninebark.gateway.record.RefusedDeliveries;
 import ninebark.gateway.s3.inventory.InventoryReport;
 import ninebark.gateway.s3.operation.BucketInventory;
-import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -119,7 +118,8 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
         return;
       }
       // Before the bucket is listed for nothing.
-      writes.check(service, into, folder + "data/", now);
+      writes.check(
+          service, into, folder + "data/", BucketInventory.headers(inventory.target()), now);
       new InventoryReport(
               index,
               bucket,
@@ -181,11 +181,7 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
       InventoryDocument.Target target, String configuration, String contentType) {
     var headers = Headers.builder().add("content-type", contentType);
     headers.add(CONFIGURATION, configuration);
-    if (target.encryptionKey().isPresent()) {
-      headers.add(ObjectEncryption.ALGORITHM, "aws:kms");
-      headers.add(ObjectEncryption.KMS_KEY, target.encryptionKey().get());
-    }
-    return headers.build();
+    return headers.build().and(BucketInventory.headers(target));
   }
 
   private void put(

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import ninebark.gateway.access.sigv4.AwsChunkedBody;
 import ninebark.gateway.access.sigv4.PayloadMode;
+import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.access.sigv4.VerifiedSignature;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.error.S3Error;
@@ -19,7 +20,11 @@ final class PayloadDecoder {
 
   static Payload of(Exchange exchange, Optional<VerifiedSignature> verified, Headers headers) {
     var length = exchange.hasBodyFraming() ? exchange.bodyLength() : OptionalLong.empty();
-    return switch (verified.map(VerifiedSignature::payload).orElse(new PayloadMode.Unsigned())) {
+    var mode =
+        verified
+            .map(VerifiedSignature::payload)
+            .orElseGet(() -> SignatureVerifier.unsignedPayloadMode(headers));
+    return switch (mode) {
       case PayloadMode.Hashed(var sha256) -> plain(exchange, length, Optional.of(sha256));
       case PayloadMode.Unsigned() -> plain(exchange, length, Optional.empty());
       case PayloadMode.SignedChunks(var trailer) -> {

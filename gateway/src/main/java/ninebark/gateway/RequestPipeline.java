@@ -79,7 +79,6 @@ final class RequestPipeline implements HttpService {
       Handlers handlers,
       BucketDocuments documents,
       InstantSource clock,
-      String hostId,
       RequestRecorder recorder) {
     this.config = config;
     this.identities = identities;
@@ -97,8 +96,7 @@ final class RequestPipeline implements HttpService {
     this.clock = clock;
     this.rates = new RateLimiter(identities::rates, System::nanoTime);
     this.recorder = recorder;
-    this.responses =
-        new Responses(hostId, authorizer, recorder.runningReads(), new LongResponses());
+    this.responses = new Responses(authorizer, recorder.runningReads(), new LongResponses());
     this.anonymous = new AnonymousRequests(handlers, authorizer, rates, memory, responses);
     this.smallUploads = new SmallUploads(authorizer);
     this.slowOperationResponse =

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import ninebark.gateway.http.ClientConnectionException;
 import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.HttpService;
@@ -14,6 +15,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.request.Address;
+import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.gateway.protocol.request.RequestMemory;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.record.AccessRecord;
@@ -22,17 +24,14 @@ import ninebark.gateway.s3.S3Response;
 import ninebark.metadata.Bucket;
 import ninebark.storagenode.ClientId;
 
-/**
- * Sends responses and errors in the form that S3's clients expect. Threads: safe.
- *
- * @param hostId names this gateway in each response
- */
+/** Sends responses and errors in the form that S3's clients expect. Threads: safe. */
 record Responses(
-    String hostId,
-    RequestAuthorizer authorizer,
-    RunningReads runningReads,
-    LongResponses longResponses) {
+    RequestAuthorizer authorizer, RunningReads runningReads, LongResponses longResponses) {
   private static final int RETRY_AFTER_SECONDS = 1;
+
+  /** The operations with which clients find out the region of a bucket. */
+  private static final Set<S3Operation> WITH_REGION =
+      Set.of(S3Operation.HEAD_BUCKET, S3Operation.LIST_OBJECTS, S3Operation.LIST_OBJECTS_V2);
 
   /** Responses longer than this reserve memory before they start. */
   private static final int RESERVED_RESPONSE_BYTES = 16 * 1024;
@@ -40,14 +39,12 @@ record Responses(
   ResponseHead head(AccessRecord accessRecord, int status, Headers headers) {
     accessRecord.status = status;
     accessRecord.responseHeaders = headers;
-    return new ResponseHead(
-        status,
+    var common =
         Headers.builder()
             .add("x-amz-request-id", accessRecord.requestId)
-            .add("x-amz-id-2", hostId)
-            .build()
-            .and(accessRecord.corsHeaders)
-            .and(headers));
+            .add("x-amz-id-2", RequestIds.extended(accessRecord.requestId));
+    region(accessRecord, status).ifPresent(region -> common.add("x-amz-bucket-region", region));
+    return new ResponseHead(status, common.build().and(accessRecord.corsHeaders).and(headers));
   }
 
   void send(Exchange exchange, AccessRecord accessRecord, S3Response response) throws IOException {
@@ -137,17 +134,19 @@ record Responses(
     for (var extra : error.headers()) {
       headers.add(extra.name(), extra.value());
     }
-    region(accessRecord, error).ifPresent(region -> headers.add("x-amz-bucket-region", region));
+
     exchange.respond(
         head(accessRecord, error.error().status(), headers.build()),
         bodiless ? new byte[0] : errorDocument(accessRecord, error));
   }
 
-  /** Returns the region for a refused HeadBucket, with which clients find out the region. */
-  private Optional<String> region(AccessRecord accessRecord, S3Exception error) {
-    boolean isRefused = error.error().status() == 400 || error.error().status() == 403;
-    if (!isRefused || !accessRecord.operation.equals(Optional.of(S3Operation.HEAD_BUCKET))) {
+  /** Returns the region of the bucket if S3 names it, which it also does for refused requests. */
+  private Optional<String> region(AccessRecord accessRecord, int status) {
+    if (accessRecord.operation.filter(WITH_REGION::contains).isEmpty()) {
       return Optional.empty();
+    }
+    if (accessRecord.existingBucket.isPresent() || (status != 400 && status != 403)) {
+      return accessRecord.existingBucket.map(Bucket::region);
     }
     try {
       var address = new Address(Optional.of(accessRecord.bucket), Optional.empty());
@@ -169,7 +168,7 @@ record Responses(
     }
     return xml.text("Resource", resource)
         .text("RequestId", requestId)
-        .text("HostId", hostId)
+        .text("HostId", RequestIds.extended(requestId))
         .close("Error")
         .bytes();
   }

@@ -32,8 +32,9 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
    *
    * @throws ninebark.gateway.http.error.S3Exception if the bucket is missing or refuses it
    */
-  void check(Principal.Service service, Target target, String key, Instant now) throws IOException {
-    var _ = authorized(service, target, key, Headers.EMPTY, Payload.NONE, now);
+  void check(Principal.Service service, Target target, String key, Headers headers, Instant now)
+      throws IOException {
+    var _ = authorized(service, target, key, headers, Payload.NONE, now);
   }
 
   /**

@@ -24,6 +24,7 @@ import ninebark.gateway.protocol.document.WebsiteDocument.Pages;
 import ninebark.gateway.protocol.document.WebsiteDocument.RedirectAll;
 import ninebark.gateway.protocol.document.WebsiteDocument.RoutingRule;
 import ninebark.gateway.protocol.request.Address;
+import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.s3.S3Response;
@@ -62,6 +63,7 @@ record Website(
     var key =
         PercentCoding.decodePath(exchange.target().path().substring(1))
             .orElseThrow(S3Error.INVALID_URI::exception);
+    accessRecord.isOfWebsite = true;
     accessRecord.bucket = name;
     accessRecord.key = key;
     var address =
@@ -119,11 +121,15 @@ record Website(
             exchange,
             accessRecord,
             301,
-            protocol.orElse("http") + "://" + host + target.path() + query);
+            protocol.orElse(protocolOf(exchange)) + "://" + host + target.path() + query);
       }
       case Pages pages ->
           new Page(this, exchange, accessRecord, bucket, pages, key, clock.instant()).serve();
     }
+  }
+
+  private static String protocolOf(Exchange exchange) {
+    return exchange.isEncrypted() ? "https" : "http";
   }
 
   private void redirect(Exchange exchange, AccessRecord accessRecord, int status, String location) {
@@ -251,7 +257,7 @@ record Website(
           exchange,
           accessRecord,
           redirect.status(),
-          redirect.protocol().orElse("http")
+          redirect.protocol().orElse(protocolOf(exchange))
               + "://"
               + redirect.hostName().orElse(exchange.headers().first("host").orElse(""))
               + "/"
@@ -300,7 +306,7 @@ record Website(
     text.append("</title></head>\n<body>\n<h1>").append(title).append("</h1>\n<ul>\n");
     describe(text, error);
     item(text, "RequestId", requestId);
-    item(text, "HostId", pipeline.responses().hostId());
+    item(text, "HostId", RequestIds.extended(requestId));
     text.append("</ul>\n");
     errorPageFailure.ifPresent(
         pageFailure -> {

@@ -1,6 +1,7 @@
 package ninebark.metadata;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -27,6 +28,11 @@ public record Change(
     Optional<Detail> detail) {
   public Change withSequence(long number) {
     return new Change(number, kind, key, version, etag, length, time, requester, detail);
+  }
+
+  public Change withoutDetail() {
+    return new Change(
+        sequence, kind, key, version, etag, length, time, requester, Optional.empty());
   }
 
   /** The kinds of changes, as S3 distinguishes them. */
@@ -61,8 +67,26 @@ public record Change(
     FAIL_REPLICATION
   }
 
-  /** The fields that S3's events have only for some kinds of changes. */
+  /** The fields that events have only for some kinds of changes. */
   public sealed interface Detail {
+    /** The content type and the user metadata of a new object, which the events of MinIO have. */
+    record Described(List<Header> headers) implements Detail {
+      public Described {
+        headers = List.copyOf(headers);
+      }
+
+      /** Selects them from the headers of an object; empty if it has none of them. */
+      public static Optional<Detail> of(List<Header> stored) {
+        var headers =
+            stored.stream()
+                .filter(
+                    each ->
+                        each.name().equals("content-type") || each.name().startsWith("x-amz-meta-"))
+                .toList();
+        return headers.isEmpty() ? Optional.empty() : Optional.of(new Described(headers));
+      }
+    }
+
     /**
      * @param etag empty if it was deleted
      */

@@ -19,6 +19,9 @@ public record DocumentName(String kind, String id) {
   /** Name of the document of a bucket whose migration from another store is finished. */
   public static final DocumentName MIGRATED = of("ninebark-migrated");
 
+  /** Name of the document of a bucket that a client of MinIO has created. */
+  public static final DocumentName OF_MINIO_CLIENT = of("ninebark-minio-client");
+
   /** Name of the document that says who is notified of changes of a bucket's objects. */
   public static final DocumentName NOTIFICATION = of("notification");
 

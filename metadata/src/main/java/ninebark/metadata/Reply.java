@@ -334,7 +334,7 @@ public sealed interface Reply {
         implements CompleteUpload {}
 
     /**
-     * The condition was true when the upload began, and another write changed that. S3 responds
+     * The condition holds, but the key's object has changed since the upload began. S3 responds
      * with 409, and the client must upload again.
      */
     record Conflict(String condition) implements CompleteUpload {}

@@ -2,7 +2,7 @@ package ninebark.metadata;
 
 import java.util.regex.Pattern;
 
-/** Id of a multipart upload: 32 random hex digits, so that it cannot be guessed. */
+/** Id of a multipart upload: 32 hex digits that cannot be guessed. */
 public record UploadId(String value) implements Comparable<UploadId> {
   private static final Pattern SHAPE = Pattern.compile("[0-9a-f]{32}");
 

@@ -87,6 +87,7 @@ final class StoreGateway {
             resources.add(TraceExport.start(config.traces(), inputs.name(), Version.ofBuild())),
             audit,
             meters);
+    workers.lifecycle.onAction(gateway.bucketLogs()::add);
     resources.addWorkers(gateway);
     resources.add(() -> gateway.close(drainTimeout.get()));
     var copies = replication(workers.traffic);

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -134,6 +135,22 @@ public final class WebConnections implements AutoCloseable {
     return series.last;
   }
 
+  /** Connects once, for HTTPS with a handshake, and sends nothing. */
+  public void checkConnection() throws IOException, InterruptedException {
+    var connection = connect();
+    try {
+      if (tls.isPresent()) {
+        var _ = connection.handshake.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (ExecutionException failure) {
+      throw new IOException("TLS failed: " + failure.getCause().getMessage(), failure);
+    } catch (TimeoutException late) {
+      throw new IOException("no handshake within " + seconds(timeout), late);
+    } finally {
+      connection.close();
+    }
+  }
+
   private Optional<Connection> takeUnused() {
     for (var next = unused.poll(); next != null; next = unused.poll()) {
       if (!next.isOld()) {
@@ -177,7 +194,9 @@ public final class WebConnections implements AutoCloseable {
                     if (tls.isPresent()) {
                       var engine = tls.get().createSSLEngine(url.getHost(), port);
                       engine.setUseClientMode(true);
-                      channel.pipeline().addLast(new SslHandler(engine));
+                      var handler = new SslHandler(engine);
+                      connection.handshake = handler.handshakeFuture();
+                      channel.pipeline().addLast(handler);
                     }
                     channel.pipeline().addLast(new HttpResponseDecoder(), connection);
                   }
@@ -239,6 +258,10 @@ public final class WebConnections implements AutoCloseable {
   private static final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     private final Duration timeout;
     private volatile Channel channel;
+
+    /** Only set for HTTPS. */
+    private volatile Future<Channel> handshake;
+
     private volatile long sentNanos = System.nanoTime();
     private volatile boolean hasResponded;
 

@@ -21,6 +21,9 @@ public final class AccessRecord {
   /** Only existing buckets have metrics, so that clients cannot invent names. */
   public Optional<Bucket> existingBucket = Optional.empty();
 
+  /** True for a request to the website listener. */
+  public boolean isOfWebsite;
+
   public String accessKeyId = "";
   public Optional<Signature> signature = Optional.empty();
 

@@ -7,6 +7,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -16,9 +17,13 @@ import ninebark.gateway.http.Exchange;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.message.Target;
+import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.gateway.protocol.request.RequestOrigin.Signature;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.lifecycle.DueAction.Action;
+import ninebark.metadata.lifecycle.ExecutedAction;
 import ninebark.storagenode.wire.AddressText;
 
 /**
@@ -61,6 +66,23 @@ public record BucketLogLine(
       DateTimeFormatter.ofPattern("'['dd/MMM/yyyy:HH:mm:ss Z']'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
+  /** S3's name for the requester of lifecycle actions. */
+  private static final String LIFECYCLE = "AmazonS3";
+
+  /** S3's abbreviations of storage classes. GLACIER has none. */
+  private static final Map<String, String> TRANSITIONS =
+      Map.of(
+          "STANDARD_IA",
+          "_SIA",
+          "ONEZONE_IA",
+          "_ZIA",
+          "INTELLIGENT_TIERING",
+          "_INT",
+          "GLACIER_IR",
+          "_GIR",
+          "DEEP_ARCHIVE",
+          "_GDA");
+
   /** Query parameters that give access to each reader of a log. */
   private static final Set<String> SECRETS =
       Set.of(
@@ -87,7 +109,11 @@ public record BucketLogLine(
             exchange.tlsVersion(),
             exchange.headers()),
         ended.requestId,
-        ended.operation.map(BucketLogLine::nameOf).orElse(""),
+        ended
+            .operation
+            .map(BucketLogLine::nameOf)
+            .map(name -> ended.isOfWebsite ? name.replace("REST.", "WEBSITE.") : name)
+            .orElse(""),
         ended.key,
         requestLine(exchange.method(), exchange.target()),
         ended.status,
@@ -97,6 +123,43 @@ public record BucketLogLine(
         TimeUnit.NANOSECONDS.toMillis(nanos),
         TimeUnit.NANOSECONDS.toMillis(exchange.firstByteNanos()),
         ended.responseHeaders.first("x-amz-version-id").orElse(""));
+  }
+
+  /** Returns the line of an action of a lifecycle rule; empty if S3 has none for it. */
+  static Optional<BucketLogLine> of(ExecutedAction done) {
+    var bucket = done.bucket();
+    var store = new Principal.Service(LIFECYCLE, bucket.name().value(), bucket.owner());
+    var version = done.marker().or(done::version).filter(id -> !id.equals(VersionId.NULL));
+    return nameOf(done)
+        .map(
+            name ->
+                new BucketLogLine(
+                    bucket,
+                    done.time(),
+                    new Sender(
+                        Optional.empty(), store, Optional.empty(), Optional.empty(), Headers.EMPTY),
+                    RequestIds.next(),
+                    name,
+                    done.key().value(),
+                    "",
+                    -1,
+                    "",
+                    -1,
+                    done.version().isPresent() ? done.bytes() : -1,
+                    -1,
+                    -1,
+                    version.map(VersionId::text).orElse("")));
+  }
+
+  private static Optional<String> nameOf(ExecutedAction done) {
+    return switch (done.action()) {
+      case Action.ExpireCurrent _, Action.RemoveNoncurrent _, Action.RemoveDeleteMarker _ ->
+          Optional.of(done.marker().isPresent() ? "S3.CREATE.DELETEMARKER" : "S3.EXPIRE.OBJECT");
+      case Action.Transition(var storageClass, _) ->
+          Optional.of("S3.TRANSITION" + TRANSITIONS.getOrDefault(storageClass, "") + ".OBJECT");
+      case Action.AbortUpload _ -> Optional.of("S3.DELETE.UPLOAD");
+      case Action.ChangeTier _ -> Optional.empty();
+    };
   }
 
   private static long objectBytes(AccessRecord ended, Exchange exchange) {
@@ -165,9 +228,9 @@ public record BucketLogLine(
     quoted(line, sender.headers().first("referer").orElse(""));
     quoted(line, sender.headers().first("user-agent").orElse(""));
     word(line, version);
-    // The id of the host and the cipher suite.
-    line.append("- ");
+    word(line, RequestIds.extended(requestId));
     word(line, sender.signature().map(each -> each.isLegacy() ? "SigV2" : "SigV4").orElse(""));
+    // The cipher suite.
     line.append("- ");
     word(line, sender.signature().map(BucketLogLine::placeOf).orElse(""));
     word(line, sender.headers().first("host").orElse(""));

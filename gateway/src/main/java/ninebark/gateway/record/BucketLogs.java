@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.lifecycle.ExecutedAction;
 import ninebark.storagenode.FairShares;
 
 /**
@@ -71,6 +72,13 @@ public final class BucketLogs {
   /** Adds a request to the log of its bucket. */
   public void add(BucketLogLine line) {
     add(line.bucket(), line.received(), line.text() + "\n");
+  }
+
+  /** Adds an action of a lifecycle rule to the log of its bucket, if that has one. */
+  public void add(ExecutedAction action) {
+    if (areKeptFor(action.bucket())) {
+      BucketLogLine.of(action).ifPresent(this::add);
+    }
   }
 
   /** Adds a batch again that could not be stored. */

@@ -62,6 +62,10 @@ public final class RequestRecorder {
     return recentRequests;
   }
 
+  public BucketLogs bucketLogs() {
+    return bucketLogs;
+  }
+
   public RunningReads runningReads() {
     return runningReads;
   }

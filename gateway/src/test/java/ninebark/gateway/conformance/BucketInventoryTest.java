@@ -43,7 +43,8 @@ class BucketInventoryTest {
       {"Version": "2012-10-17", "Statement": [{
         "Effect": "Allow", "Principal": {"Service": "s3.amazonaws.com"},
         "Action": "s3:PutObject", "Resource": "arn:aws:s3:::lists/*",
-        "Condition": {"ArnLike": {"aws:SourceArn": "arn:aws:s3:::shop"}}}]}
+        "Condition": {"ArnLike": {"aws:SourceArn": "arn:aws:s3:::shop"},
+          "StringEquals": {"s3:x-amz-acl": "bucket-owner-full-control"}}}]}
       """;
 
   private static TestStore store;
@@ -94,7 +95,11 @@ class BucketInventoryTest {
           var manifest = manifest(name);
           assertThat(manifest.get("fileSchema").stringValue()).isEqualTo(schema);
           assertThat(manifest.get("sourceBucket").stringValue()).isEqualTo("shop");
-          return root.get("/lists/" + manifest.at("/files/0/key").stringValue()).bytes();
+          var list = "lists/" + manifest.at("/files/0/key").stringValue();
+          var symlink =
+              name.replaceFirst("/([-0-9]+)T(\\d\\d)-00Z/.*", "/hive/dt=$1-$2-00/symlink.txt");
+          assertThat(root.get("/lists/" + symlink).text()).isEqualTo("s3://" + list + "\n");
+          return root.get("/" + list).bytes();
         }
       }
       Thread.sleep(100);
@@ -154,6 +159,25 @@ class BucketInventoryTest {
     var changed = inventory("changed", "CSV", "Current", "<Field>StorageClass</Field>");
     assertThat(root.put("/shop?inventory&id=changed", changed).outcome()).isEqualTo("200");
     runWorker(() -> manifests("changed").anyMatch(each -> each.contains("StorageClass")));
+  }
+
+  @Test
+  void the_target_sees_the_encryption_of_an_inventory_and_may_have_acls() throws Exception {
+    assertThat(root.put("/strict", "", "x-amz-object-ownership: ObjectWriter").status())
+        .isEqualTo(200);
+    var policy =
+        POLICY
+            .replace("lists", "strict")
+            .replace(
+                "\"s3:x-amz-acl\"",
+                "\"s3:x-amz-server-side-encryption\": \"AES256\", \"s3:x-amz-acl\"");
+    assertThat(root.put("/strict?policy", policy).status()).isEqualTo(204);
+    var plain = inventory("strict", "CSV", "Current", "").replace(":lists", ":strict");
+    var encrypted = plain.replace("</Format>", "</Format><Encryption><SSE-S3/></Encryption>");
+
+    assertThat(root.put("/shop?inventory&id=strict", plain).status()).isEqualTo(400);
+    assertThat(root.put("/shop?inventory&id=strict", encrypted).status()).isEqualTo(200);
+    runWorker(() -> root.get("/strict?list-type=2").text().contains("manifest.checksum"));
   }
 
   /** Starts another gateway, which looks for inventories that are due, until this is true. */

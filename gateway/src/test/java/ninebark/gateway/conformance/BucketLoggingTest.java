@@ -103,14 +103,14 @@ class BucketLoggingTest {
     assertThat(root.get("/watched?logging").text()).isEqualTo(settings);
 
     root.put("/watched/a%20b", "hello", "user-agent: my \"agent\"");
-    assertThat(lineOf("PUT.OBJECT"))
+    assertThat(lineOf("PUT.OBJECT a%20b"))
         .matches(
             Pattern.quote(TestStore.ROOT.value())
                 + " watched \\[\\d\\d/\\w{3}/\\d{4}:\\d\\d:\\d\\d:\\d\\d \\+0000\\] 127\\.0\\.0\\.1"
                 + " "
                 + TestStore.ROOT.value()
                 + " [0-9A-F]{16} REST\\.PUT\\.OBJECT a%20b \"PUT /watched/a%20b HTTP/1\\.1\" 200 -"
-                + " - 5 \\d+ \\d+ \"-\" \"my %22agent%22\" - - SigV4 - AuthHeader"
+                + " - 5 \\d+ \\d+ \"-\" \"my %22agent%22\" - \\S{24} SigV4 - AuthHeader"
                 + " localhost - - -");
     root.get("/watched/a%20b", "range: bytes=1-2");
     assertThat(lineOf("GET.OBJECT")).contains("\" 206 - 2 5 ");
@@ -131,6 +131,28 @@ class BucketLoggingTest {
     assertThat(lineOf("BATCH.DELETE.OBJECT one ")).contains(" \"-\" 204 - ");
     assertThat(lineOf("BATCH.DELETE.OBJECT two ")).contains(" \"-\" 204 - ");
     assertThat(lineOf("REST.POST.MULTI_OBJECT_DELETE")).contains(" 200 ");
+  }
+
+  @Test
+  void the_source_of_a_copy_or_rename_has_a_line_in_its_own_bucket() throws InterruptedException {
+    assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
+    root.put("/watched/original", "hello");
+    var source = "x-amz-copy-source: watched/original";
+    var other = SignedHttp.other(store);
+    TestBuckets.make(root, "copies");
+    TestBuckets.make(other, "thief");
+
+    root.put("/copies/whole", "", source);
+    var upload = root.post("/copies/part?uploads", "").element("UploadId");
+    root.put("/copies/part?partNumber=1&uploadId=" + upload, "", source);
+    other.put("/thief/loot", "", "x-amz-copy-source: watched/wanted");
+    root.put("/watched/moved?renameObject", "", "x-amz-rename-source: watched/original");
+
+    assertThat(lineOf("REST.COPY.OBJECT_GET original ")).contains(" \"-\" 200 - - 5 ");
+    assertThat(lineOf("REST.COPY.PART_GET original ")).contains(" \"-\" 200 - - 5 ");
+    assertThat(lineOf("REST.COPY.OBJECT_GET wanted "))
+        .contains(TestStore.OTHER.value(), " 403 AccessDenied ");
+    assertThat(lineOf("BATCH.DELETE.OBJECT original ")).contains(" 204 ");
   }
 
   @Test

@@ -272,7 +272,7 @@ class CopyObjectTest {
 
   /**
    * E is the ETag of the source and X another one. P is a time before its last modification, F one
-   * after it.
+   * in the future, which If-Modified-Since ignores, and M its own.
    */
   @ParameterizedTest
   @CsvSource({
@@ -281,13 +281,14 @@ class CopyObjectTest {
     ",E,,,412",
     ",X,,,200",
     ",,P,,200",
-    ",,F,,412",
+    ",,M,,412",
+    ",,F,,200",
     ",,,P,412",
     ",,,F,200",
     "E,,,P,200",
     "X,,,F,412",
     ",E,P,,412",
-    ",X,F,,200",
+    ",X,M,,200",
     "E,X,,,200",
     "E,E,,,412",
     "*,,,,200",
@@ -319,6 +320,7 @@ class CopyObjectTest {
           case "E" -> etag;
           case "X" -> "\"0123456789abcdef0123456789abcdef\"";
           case "P" -> HttpDates.http(Instant.now().minus(Duration.ofDays(1)));
+          case "M" -> http.head("/copies/conditional").header("last-modified");
           case "F" -> HttpDates.http(Instant.now().plus(Duration.ofDays(1)));
           default -> sign;
         };
@@ -370,7 +372,8 @@ class CopyObjectTest {
     "Upper_Case/key,400 InvalidBucketName",
     "copies/present?versionId=,400 InvalidArgument",
     "copies/present?versionId=gibberish,400 InvalidArgument",
-    "copies/present?versionId=00000000000000010000000000000001,404 NoSuchVersion",
+    "copies/present?versionId=00000000000000010000000000000001,400 InvalidArgument",
+    "versions/none?versionId=00000000000000010000000000000001,404 NoSuchVersion",
     "foreign/key,403 AccessDenied",
     "arn:aws:s3:us-east-1:1:accesspoint/p/object/k,501 NotImplemented"
   })

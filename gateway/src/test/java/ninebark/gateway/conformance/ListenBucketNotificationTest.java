@@ -140,6 +140,32 @@ class ListenBucketNotificationTest {
     }
   }
 
+  /** 'mc mirror --watch --remove' would delete the object with the encoded name. */
+  @Test
+  void keys_are_not_encoded_and_metadata_needs_the_right_to_read_the_object() throws Exception {
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{
+          "Effect": "Allow", "Principal": {"AWS": "%s"}, "Resource": "arn:aws:s3:::watched",
+          "Action": ["s3:ListBucket", "s3:ListenBucketNotification"]}]}
+        """
+            .formatted(TestStore.OTHER.number());
+    assertThat(http.put("/watched?policy", policy).outcome()).isEqualTo("204");
+    var owner = watch(ALL);
+    var guest =
+        open(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY, "/watched", ALL)
+            .body()
+            .map(JSON::readTree)
+            .filter(line -> line.has("EventName"));
+
+    http.put("/watched/day%3D1/my%20%C3%9Cbung", "", "x-amz-meta-room: 7");
+
+    var seen = owner.next().at("/Records/0/s3/object");
+    assertThat(seen.get("key").asString()).isEqualTo("day=1/my Übung");
+    assertThat(seen.at("/userMetadata/X-Amz-Meta-Room").asString()).isEqualTo("7");
+    assertThat(guest.iterator().next().toString()).contains("Übung").doesNotContain("Room");
+  }
+
   @Test
   void a_client_of_an_older_bucket_with_the_same_name_learns_that_it_missed_changes()
       throws Exception {

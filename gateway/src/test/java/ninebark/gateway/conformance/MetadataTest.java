@@ -56,7 +56,7 @@ class MetadataTest {
         "aws-chunked|",
         "aws-chunked,gzip|gzip",
         "gzip,aws-chunked|gzip",
-        "gzip, AWS-Chunked, br|gzip,br",
+        "gzip, AWS-Chunked, br|gzip, br",
         "gzip|gzip"
       })
   void aws_chunked_is_removed_from_the_content_encoding(String sent, String kept) {

@@ -482,8 +482,7 @@ class MultipartTest {
     assertThat(second.outcome()).isEqualTo("200");
     assertThat(second.text()).isEqualTo(first.text());
     assertThat(first.element("ChecksumType")).isEqualTo("COMPOSITE");
-    assertThat(http.delete("/parts/repeat?uploadId=" + upload).outcome())
-        .isEqualTo("404 NoSuchUpload");
+    assertThat(http.delete("/parts/repeat?uploadId=" + upload).outcome()).isEqualTo("204");
     assertThat(part("/parts/repeat", upload, 2, REST).outcome()).isEqualTo("404 NoSuchUpload");
   }
 
@@ -732,7 +731,7 @@ class MultipartTest {
     var upload = create("/uploads/aborted");
     etag("/uploads/aborted", upload, 1, REST);
     assertThat(http.delete("/uploads/aborted?uploadId=" + upload).status()).isEqualTo(204);
-    var again = http.delete("/uploads/aborted?uploadId=" + upload);
+    var again = http.get("/uploads/aborted?uploadId=" + upload);
     assertThat(again.outcome()).isEqualTo("404 NoSuchUpload");
     assertThat(again.element("UploadId")).isEqualTo(upload);
     assertThat(http.get("/uploads?uploads&prefix=aborted").xml().all("Upload")).isEmpty();

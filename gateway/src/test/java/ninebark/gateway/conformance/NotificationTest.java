@@ -109,6 +109,14 @@ class NotificationTest {
             webhook(url, Optional.of("secret")),
             "gone",
             webhook("http://127.0.0.1:1/", Optional.empty()),
+            "token",
+            new DestinationConfig(
+                url,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of("abc"),
+                Optional.empty(),
+                Map.of("authorization", "bearer")),
             "many",
             new DestinationConfig(
                 url,
@@ -166,7 +174,7 @@ class NotificationTest {
     s3.putObject(put -> put.bucket(BUCKET).key(key), RequestBody.fromString(text));
   }
 
-  /** Waits for notifications, without the test event. */
+  /** Waits for notifications. */
   private List<JsonNode> awaitRecords(int count) throws InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
@@ -381,7 +389,8 @@ class NotificationTest {
   @Test
   void the_signature_proves_who_sent_a_notification() throws Exception {
     notify(Event.S3_OBJECT_CREATED);
-    assertThat(received.getFirst().get("Event").asString()).isEqualTo("s3:TestEvent");
+    put("key", "");
+    awaitRecords(1);
     for (var request : headers) {
       assertThat(request.get("Webhook-signature"))
           .isEqualTo(
@@ -395,6 +404,63 @@ class NotificationTest {
     }
   }
 
+  private static String queue(String id, String arn, String prefix) {
+    return """
+    <QueueConfiguration><Id>%s</Id><Queue>%s</Queue><Event>s3:ObjectCreated:*</Event><Filter>\
+    <S3Key><FilterRule><Name>Prefix</Name><Value>%s</Value></FilterRule></S3Key></Filter>\
+    </QueueConfiguration>\
+    """
+        .formatted(id, arn, prefix);
+  }
+
+  private String configure(String... queues) {
+    var document = "<NotificationConfiguration>%s</NotificationConfiguration>";
+    return http.put("/watched?notification", document.formatted(String.join("", queues))).outcome();
+  }
+
+  /** Powertools for AWS Lambda refuses a record without x-amz-id-2. */
+  @Test
+  void a_program_for_lambda_or_minio_gets_its_fields_its_token_and_no_test_event()
+      throws Exception {
+    assertThat(configure(queue("rule", "arn:minio:sqs::token:webhook", "talk"))).isEqualTo("200");
+    var response =
+        http.put("/watched/talk.mp4", "x", "content-type: video/mp4", "x-amz-meta-room: 7");
+    // The event describes the object as it was.
+    http.delete("/watched/talk.mp4");
+
+    var record = awaitRecords(1).getFirst();
+
+    assertThat(record.at("/responseElements/x-amz-id-2").asString())
+        .isEqualTo(response.header("x-amz-id-2"));
+    assertThat(record.at("/s3/object/contentType").asString()).isEqualTo("video/mp4");
+    assertThat(record.at("/s3/object/userMetadata/X-Amz-Meta-Room").asString()).isEqualTo("7");
+    assertThat(received).allMatch(message -> message.has("Records"));
+    assertThat(headers.getFirst())
+        .containsEntry("Authorization", "Bearer abc")
+        .doesNotContainKey("Webhook-signature");
+  }
+
+  /** github.com/aws/aws-cdk/issues/28012 */
+  @Test
+  void a_filter_matches_in_the_encoding_of_s3_and_as_it_is_written() throws Exception {
+    var prefixes = List.of("day%3D1/", "my+photos/", "c++/", "%C3%BC/", "100%/");
+    assertThat(
+            configure(prefixes.stream().map(each -> queue(each, ARN, each)).toArray(String[]::new)))
+        .isEqualTo("200");
+    for (var key : List.of("day=1/x", "my photos/x", "c++/x", "ü/x", "100%/x")) {
+      put(key, "");
+    }
+
+    assertThat(awaitRecords(5))
+        .extracting(record -> record.at("/s3/configurationId").asString())
+        .hasSameElementsAs(prefixes);
+    assertThat(http.get("/watched?notification").text()).contains(queue("c++/", ARN, "c++/"));
+    assertThat(configure(queue("a", ARN, "a%3D"), queue("b", ARN, "a=1")))
+        .isEqualTo("400 InvalidArgument");
+    assertThat(configure(queue("a", ARN, "a"), queue("a", ARN, "b")))
+        .isEqualTo("400 InvalidArgument");
+  }
+
   private static String signature(String text) throws GeneralSecurityException {
     var mac = Mac.getInstance("HmacSHA256");
     mac.init(new SecretKeySpec("secret".getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
@@ -402,7 +468,7 @@ class NotificationTest {
   }
 
   @Test
-  void a_destination_that_refuses_the_test_event_is_refused() {
+  void a_web_server_that_cannot_be_reached_is_refused() {
     var skipping = rule().queueArn("arn:minio:sqs::gone:webhook").events(Event.S3_OBJECT_CREATED);
     assertThatThrownBy(
             () ->

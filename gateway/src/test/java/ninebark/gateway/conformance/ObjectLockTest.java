@@ -346,12 +346,14 @@ class ObjectLockTest {
     var bucket = plain();
     put(bucket + "/k");
     var document = "<Delete><Object><Key>k</Key></Object></Delete>";
-    assertThat(http.delete(bucket + "/k", BYPASS).outcome()).isEqualTo("400 InvalidArgument");
+    // The clean-up of ceph/s3-tests always sends the header.
+    assertThat(http.delete(bucket + "/k", BYPASS).outcome()).isEqualTo("204");
+    put(bucket + "/k");
     assertThat(
             http.post(bucket + "?delete", document, "content-md5: " + md5(document), BYPASS)
                 .outcome())
-        .isEqualTo("400 InvalidArgument");
-    assertThat(http.get(bucket + "/k").status()).isEqualTo(200);
+        .isEqualTo("200");
+    assertThat(http.get(bucket + "/k").status()).isEqualTo(404);
     assertThat(http.delete(bucket + "/k", BYPASS.replace("true", "false")).status()).isEqualTo(204);
   }
 

@@ -205,6 +205,8 @@ class ObjectTaggingTest {
     assertThat(
             http.send(method, "/tags/k?tagging&versionId=00000000000000010000000000000001", body)
                 .outcome())
+        .isEqualTo("400 InvalidArgument");
+    assertThat(http.send(method, "/tags/none?tagging&versionId=null", body).outcome())
         .isEqualTo("404 NoSuchVersion");
     assertThat(SignedHttp.other(store).send(method, "/tags/k?tagging", body).outcome())
         .isEqualTo("403 AccessDenied");

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.protocol.digest.Sha256;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 
 /** Differences from S3 that users of other stores have reported. Each test names its report. */
 @Tag("gate")
@@ -116,5 +119,310 @@ class ReportedBugsTest {
   void a_missing_object_is_missing_whatever_the_condition(String condition) {
     assertThat(http.get("/plain/missing", condition).outcome()).isEqualTo("404 NoSuchKey");
     assertThat(http.head("/plain/missing", condition).status()).isEqualTo(404);
+  }
+
+  /** An upload of one part that is ready to be completed. */
+  private record OpenUpload(String target, String etag) {
+    static OpenUpload of(String object) {
+      var target = object + "?uploadId=" + http.post(object + "?uploads", "").element("UploadId");
+      return new OpenUpload(target, http.put(target + "&partNumber=1", "late").header("etag"));
+    }
+
+    String complete(SignedHttp client, String... headers) {
+      var parts =
+          "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>%s</ETag></Part></CompleteMultipartUpload>";
+      return client.post(target, parts.formatted(etag), headers).outcome();
+    }
+  }
+
+  /** Hadoop's ITestS3APutIfMatchAndIfNoneMatch takes 412 for a lost race. */
+  @ParameterizedTest
+  @ValueSource(strings = {"/plain", "/versions"})
+  void a_conditional_upload_that_lost_a_race_fails_its_condition(String bucket) {
+    var first = OpenUpload.of(bucket + "/race");
+    var etag = http.put(bucket + "/race", "winner").header("etag");
+    assertThat(first.complete(http, "if-none-match: *")).isEqualTo("412 PreconditionFailed");
+
+    var second = OpenUpload.of(bucket + "/race");
+    http.put(bucket + "/race", "next winner");
+    assertThat(second.complete(http, "if-match: " + etag)).isEqualTo("412 PreconditionFailed");
+    assertThat(second.complete(http)).isEqualTo("200");
+  }
+
+  /** LocalStack's recordings of S3, February 2026. */
+  @ParameterizedTest
+  @ValueSource(strings = {"/plain", "/versions"})
+  void a_condition_that_holds_although_the_key_has_changed_is_a_conflict(String bucket) {
+    var object = bucket + "/changed";
+    var etag = http.put(object, "same").header("etag");
+    var rewritten = OpenUpload.of(object);
+    http.put(object, "same");
+    assertThat(rewritten.complete(http, "if-match: " + etag))
+        .isEqualTo("409 ConditionalRequestConflict");
+
+    var deleted = OpenUpload.of(object);
+    http.delete(object);
+    assertThat(deleted.complete(http, "if-none-match: *"))
+        .isEqualTo("409 ConditionalRequestConflict");
+    assertThat(OpenUpload.of(object).complete(http, "if-none-match: *")).isEqualTo("200");
+  }
+
+  /** github.com/minio/minio/issues/2250 */
+  @Test
+  void an_upload_that_has_ended_can_be_aborted_again() {
+    var aborted = OpenUpload.of("/plain/ended");
+    assertThat(http.delete(aborted.target).outcome()).isEqualTo("204");
+    assertThat(http.delete(aborted.target).outcome()).isEqualTo("204");
+    assertThat(http.delete(aborted.target.replace("ended", "other")).outcome())
+        .isEqualTo("404 NoSuchUpload");
+
+    var completed = OpenUpload.of("/plain/ended");
+    assertThat(completed.complete(http)).isEqualTo("200");
+    assertThat(http.delete(completed.target).outcome()).isEqualTo("204");
+    assertThat(http.get("/plain/ended").text()).isEqualTo("late");
+  }
+
+  /** Scripts delete bad versions page by page. LocalStack's recordings of S3. */
+  @ParameterizedTest
+  @CsvSource({"one, 1, true", "two, 2, false"})
+  void a_later_page_says_which_version_is_the_latest_now(String key, int listed, boolean isLatest) {
+    var object = "/versions/latest/" + key;
+    var good = http.put(object, "good").header("x-amz-version-id");
+    for (int i = 0; i < listed; i++) {
+      http.put(object, "bad");
+    }
+    var listing = "/versions?versions&prefix=latest/" + key;
+    var marker = http.get(listing + "&max-keys=" + listed).element("NextVersionIdMarker");
+    http.delete(object + "?versionId=" + marker);
+
+    var page = http.get(listing + "&key-marker=latest/" + key + "&version-id-marker=" + marker);
+
+    assertThat(page.xml().all("Version"))
+        .extracting(each -> each.required("VersionId") + " " + each.required("IsLatest"))
+        .containsExactly(good + " " + isLatest);
+  }
+
+  /** The integration tests of versitygw, and LocalStack's recordings of S3. */
+  @ParameterizedTest
+  @CsvSource({"versions, invalid_versionId", "plain, HPniJFCxqTsMuIH9KX8K8wEjNUgmABCD"})
+  void an_id_that_no_version_can_have_is_an_invalid_argument(String bucket, String id) {
+    var version = "/" + bucket + "/source?versionId=" + id;
+    assertThat(
+            List.of(
+                http.get(version),
+                http.delete(version),
+                http.get(version + "&tagging"),
+                http.delete(version + "&tagging"),
+                http.put("/plain/copied", "", "x-amz-copy-source: " + version)))
+        .extracting(SignedHttp.Response::outcome)
+        .containsOnly("400 InvalidArgument");
+    try (var s3 = store.sdk()) {
+      var object = ObjectIdentifier.builder().key("source").versionId(id).build();
+      assertThat(
+              s3.deleteObjects(each -> each.bucket(bucket).delete(of -> of.objects(object)))
+                  .errors())
+          .extracting(error -> error.code())
+          .containsExactly("NoSuchVersion");
+    }
+  }
+
+  /** Creates a bucket with a policy that allows everyone an action on its objects. */
+  private static void makePublic(String bucket, String action) {
+    TestBuckets.make(http, bucket);
+    assertThat(http.delete("/" + bucket + "?publicAccessBlock").status()).isEqualTo(204);
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{
+          "Effect": "Allow", "Principal": "*", "Action": "%s", "Resource": "arn:aws:s3:::%s/*"}]}
+        """
+            .formatted(action, bucket);
+    assertThat(http.put("/" + bucket + "?policy", policy).status()).isEqualTo(204);
+  }
+
+  /** Over HTTPS, SDKs send anonymous uploads in chunks too. versitygw's tests PublicBucket_*. */
+  @Test
+  void an_anonymous_upload_is_read_as_its_content_hash_says() {
+    makePublic("drop-box", "s3:PutObject");
+    var anonymous = SignedHttp.anonymous(store);
+    var mode = "x-amz-content-sha256: ";
+    var length = "x-amz-decoded-content-length: 5";
+    var chunks = "5\r\nhello\r\n0\r\nx-amz-checksum-crc32:NhCmhg==\r\n\r\n";
+
+    var stored =
+        anonymous.put(
+            "/drop-box/a",
+            chunks,
+            mode + "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
+            length,
+            "x-amz-trailer: x-amz-checksum-crc32");
+    var damaged = anonymous.put("/drop-box/a", "damaged", mode + Sha256.EMPTY_HEX);
+    var signed =
+        anonymous.put("/drop-box/a", chunks, mode + "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", length);
+
+    assertThat(stored.outcome()).isEqualTo("200");
+    assertThat(damaged.outcome()).isEqualTo("400 XAmzContentSHA256Mismatch");
+    assertThat(signed.outcome()).isEqualTo("400 InvalidRequest");
+    assertThat(http.get("/drop-box/a").text()).isEqualTo("hello");
+  }
+
+  /** github.com/floci-io/floci/issues/3945 */
+  @Test
+  void a_condition_on_the_content_needs_the_right_to_read_it() {
+    TestBuckets.make(http, "guesses");
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [
+          {"Effect": "Allow", "Principal": {"AWS": "%1$s"}, "Action": "s3:*", "Resource": "arn:aws:s3:::guesses/*"},
+          {"Effect": "Deny", "Principal": {"AWS": "%1$s"}, "Action": "s3:GetObject", "Resource": "arn:aws:s3:::guesses/secret"}]}
+        """
+            .formatted(TestStore.OTHER.number());
+    assertThat(http.put("/guesses?policy", policy).outcome()).isEqualTo("204");
+    http.put("/guesses/open", "known");
+    var writer = SignedHttp.other(store);
+    var secret = "/guesses/secret";
+
+    for (var etag : List.of(http.put(secret, "pin").header("etag"), "\"" + "0".repeat(32) + "\"")) {
+      var guess = "if-match: " + etag;
+      assertThat(
+              List.of(
+                  writer.put(secret, "x", guess).outcome(),
+                  writer.put(secret, "", guess, "x-amz-copy-source: guesses/open").outcome(),
+                  writer
+                      .put(secret + "?renameObject", "", guess, "x-amz-rename-source: guesses/open")
+                      .outcome(),
+                  writer
+                      .put(secret + "?annotation&annotationName=a", "x", "x-amz-object-" + guess)
+                      .outcome(),
+                  OpenUpload.of(secret).complete(writer, guess),
+                  writer.delete(secret, guess).outcome(),
+                  writer.delete(secret, "x-amz-if-match-size: 3").outcome()))
+          .containsOnly("403 AccessDenied");
+      try (var s3 = store.sdk(TestStore.OTHER_ACCESS_KEY, TestStore.OTHER_SECRET_KEY)) {
+        var object = ObjectIdentifier.builder().key("secret").eTag(etag).build();
+        assertThat(
+                s3.deleteObjects(each -> each.bucket("guesses").delete(of -> of.objects(object)))
+                    .errors())
+            .extracting(error -> error.code())
+            .containsExactly("AccessDenied");
+      }
+    }
+    assertThat(writer.put("/guesses/open", "x", "if-match: \"a\"").status()).isEqualTo(412);
+    assertThat(writer.put(secret, "x", "if-none-match: *").status()).isEqualTo(412);
+    assertThat(writer.delete(secret, "if-match: *").status()).isEqualTo(204);
+  }
+
+  /** Proxies that compress make ETags weak. github.com/jshttp/fresh/issues/17 */
+  @Test
+  void only_if_none_match_accepts_a_weak_etag() {
+    var weak = "W/" + http.head("/plain/source").header("etag");
+    assertThat(http.get("/plain/source", "if-none-match: " + weak).status()).isEqualTo(304);
+    assertThat(http.get("/plain/source", "if-none-match: \"a\", " + weak).status()).isEqualTo(304);
+    assertThat(http.get("/plain/source", "if-none-match: W/\"a\"").status()).isEqualTo(200);
+    assertThat(http.get("/plain/source", "if-match: " + weak).status()).isEqualTo(412);
+  }
+
+  /** LocalStack's recordings of S3. */
+  @Test
+  void if_modified_since_a_future_date_is_ignored() {
+    var condition = "if-modified-since: Fri, 01 Jan 2100 00:00:00 GMT";
+    assertThat(http.get("/plain/source", condition).status()).isEqualTo(200);
+    assertThat(
+            http.put(
+                    "/plain/future",
+                    "",
+                    "x-amz-copy-source: plain/source",
+                    "x-amz-copy-source-" + condition)
+                .status())
+        .isEqualTo(200);
+  }
+
+  /** github.com/versity/versitygw/issues/2075 */
+  @Test
+  void a_misspelt_response_parameter_is_refused() {
+    var target = "/plain/source?response-content-dispositon=attachment";
+    assertThat(http.get(target).outcome()).isEqualTo("400 InvalidArgument");
+    assertThat(http.head(target).status()).isEqualTo(400);
+  }
+
+  /** github.com/versity/versitygw/issues/1814 */
+  @ParameterizedTest
+  @ValueSource(strings = {"/plain", "/plain?list-type=2"})
+  void a_listing_names_the_region_also_if_it_is_refused(String listing) {
+    for (var client : List.of(http, SignedHttp.other(store), SignedHttp.anonymous(store))) {
+      assertThat(client.get(listing).header("x-amz-bucket-region")).isEqualTo("us-east-1");
+    }
+  }
+
+  /** github.com/hashicorp/terraform-provider-aws/issues/46917 */
+  @Test
+  void buckets_are_in_the_global_namespace() {
+    assertThat(http.put("/global", "", "x-amz-bucket-namespace: global").status()).isEqualTo(200);
+    assertThat(http.put("/regional", "", "x-amz-bucket-namespace: account-regional").status())
+        .isEqualTo(501);
+  }
+
+  /** LocalStack's recordings of S3. */
+  @Test
+  void a_content_encoding_keeps_its_blanks_without_aws_chunked() {
+    http.put("/plain/encoded", "x", "content-encoding: aws-chunked, deflate, gzip");
+    assertThat(http.head("/plain/encoded").header("content-encoding")).isEqualTo("deflate, gzip");
+  }
+
+  /** 'mc cp -a' asks for the tags in this way. github.com/minio/mc/issues/3717 */
+  @Test
+  void a_read_returns_the_tags_to_a_client_of_minio_that_may_read_them() {
+    makePublic("tagged", "s3:GetObject");
+    http.put("/tagged/a", "abc", "x-amz-tagging: room=7");
+    var directive = "x-amz-tagging-directive: ACCESS";
+
+    assertThat(http.get("/tagged/a", directive).header("x-amz-tagging")).isEqualTo("room=7");
+    assertThat(http.get("/tagged/a").headers().has("x-amz-tagging")).isFalse();
+    var anonymous = SignedHttp.anonymous(store).get("/tagged/a", directive);
+    assertThat(anonymous.text()).isEqualTo("abc");
+    assertThat(anonymous.headers().has("x-amz-tagging")).isFalse();
+  }
+
+  /** Mastodon sends it with each upload. github.com/mastodon/documentation/issues/952 */
+  @Test
+  void public_read_leaves_access_to_the_policy_where_applications_for_minio_expect_that() {
+    var acl = "x-amz-acl: public-read";
+    assertThat(http.put("/of-minio", "", "user-agent: MinIO (linux; amd64) minio-go/v7").status())
+        .isEqualTo(200);
+    makePublic("media", "s3:GetObject");
+
+    assertThat(http.put("/of-minio/a", "x", acl).outcome()).isEqualTo("200");
+    assertThat(http.post("/of-minio/b?uploads", "", acl).outcome()).isEqualTo("200");
+    assertThat(http.put("/media/a", "x", acl).outcome()).isEqualTo("200");
+    assertThat(http.put("/plain/a", "x", acl).outcome())
+        .isEqualTo("400 AccessControlListNotSupported");
+    // No grant is stored, which would take effect when ACLs are enabled.
+    assertThat(http.delete("/of-minio?ownershipControls").status()).isEqualTo(204);
+    assertThat(SignedHttp.anonymous(store).get("/of-minio/a").status()).isEqualTo(403);
+  }
+
+  /** github.com/hashicorp/terraform-provider-aws/issues/36768 */
+  @Test
+  void a_managed_policy_counts_its_users() {
+    try (var iam = store.iam()) {
+      var document =
+          """
+          {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]}
+          """;
+      var arn =
+          iam.createPolicy(each -> each.policyName("used").policyDocument(document)).policy().arn();
+      iam.createPolicy(each -> each.policyName("unused").policyDocument(document));
+      for (var name : List.of("one", "two")) {
+        iam.createGroup(each -> each.groupName(name));
+        iam.attachGroupPolicy(each -> each.groupName(name).policyArn(arn));
+      }
+      iam.createUser(each -> each.userName("bounded").permissionsBoundary(arn));
+
+      var policy = iam.getPolicy(each -> each.policyArn(arn)).policy();
+      assertThat(policy.attachmentCount()).isEqualTo(2);
+      assertThat(policy.permissionsBoundaryUsageCount()).isEqualTo(1);
+      assertThat(iam.listPolicies(each -> each.onlyAttached(true)).policies())
+          .containsExactly(policy);
+      assertThat(iam.listPolicies(each -> each.pathPrefix("/other/")).policies()).isEmpty();
+    }
   }
 }

@@ -40,7 +40,10 @@ class WebsiteTest {
         TestStore.start(
             config ->
                 Changed.with(
-                    config,
+                    Changed.with(
+                        config,
+                        "http",
+                        Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))),
                     "website",
                     new WebsiteConfig(
                         Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", 0)),
@@ -404,6 +407,20 @@ class WebsiteTest {
         "<RedirectAllRequestsTo><HostName>example.com</HostName><Protocol>https</Protocol>"
             + "</RedirectAllRequestsTo>");
     assertThat(get("/").header("location")).isEqualTo("https://example.com/");
+  }
+
+  @Test
+  void a_redirect_without_a_protocol_keeps_that_of_the_request() {
+    var host = "host: site.web.localhost";
+    var https = "x-forwarded-proto: https";
+    configure("<RedirectAllRequestsTo><HostName>example.com</HostName></RedirectAllRequestsTo>");
+    assertThat(visitor.get("/a", host, https).header("location"))
+        .isEqualTo("https://example.com/a");
+    configure(
+        INDEX
+            + "<RoutingRules><RoutingRule><Redirect><ReplaceKeyWith>b</ReplaceKeyWith></Redirect></RoutingRule></RoutingRules>");
+    assertThat(visitor.get("/a", host, https).header("location"))
+        .isEqualTo("https://site.web.localhost/b");
   }
 
   private static String when(String prefix, String error) {

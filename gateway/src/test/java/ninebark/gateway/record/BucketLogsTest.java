@@ -9,12 +9,17 @@ import java.time.LocalDate;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Quota;
+import ninebark.metadata.VersionId;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.lifecycle.DueAction.Action;
+import ninebark.metadata.lifecycle.ExecutedAction;
 import org.junit.jupiter.api.Test;
 
 class BucketLogsTest {
@@ -22,21 +27,55 @@ class BucketLogsTest {
   private final RefusedDeliveries report = new RefusedDeliveries(InstantSource.system());
   private final BucketLogs logs = new BucketLogs(lost::addAndGet, report);
 
+  private static Bucket bucket(String account, int number) {
+    return new Bucket(
+        new BucketId(number),
+        new BucketName(account + number),
+        new AccountId(account),
+        "us-east-1",
+        Instant.EPOCH,
+        1,
+        Versioning.OFF,
+        Optional.empty(),
+        Quota.NONE,
+        Set.of(LoggingDocument.KIND.name()));
+  }
+
   private void add(String account, int bucket, int bytes) {
-    var logged =
-        new Bucket(
-            new BucketId(bucket),
-            new BucketName(account + bucket),
-            new AccountId(account),
-            "us-east-1",
-            Instant.EPOCH,
-            1,
-            Versioning.OFF,
-            Optional.empty(),
-            Quota.NONE,
-            Set.of());
     logs.putBack(
-        new BucketLogs.Batch(logged, LocalDate.EPOCH, Instant.EPOCH, "x".repeat(bytes - 1) + "\n"));
+        new BucketLogs.Batch(
+            bucket(account, bucket), LocalDate.EPOCH, Instant.EPOCH, "x".repeat(bytes - 1) + "\n"));
+  }
+
+  private void add(Action action, Optional<VersionId> marker) {
+    logs.add(
+        new ExecutedAction(
+            bucket("owner", 1),
+            new ObjectKey("a b"),
+            action,
+            Optional.of(VersionId.NULL),
+            marker,
+            7,
+            Instant.EPOCH));
+  }
+
+  @Test
+  void the_actions_of_lifecycle_rules_have_the_names_of_s3() {
+    add(new Action.ExpireCurrent(), Optional.empty());
+    add(new Action.ExpireCurrent(), Optional.of(new VersionId.Numbered(1, 2)));
+    add(new Action.Transition("STANDARD_IA", 0), Optional.empty());
+    add(new Action.Transition("GLACIER", 0), Optional.empty());
+    add(new Action.AbortUpload(), Optional.empty());
+
+    assertThat(logs.take(Instant.EPOCH, Duration.ZERO).getFirst().lines().lines())
+        .allMatch(line -> line.contains("] - AmazonS3 ") && line.contains(" a%20b \"-\" - - - 7 "))
+        .extracting(line -> line.split(" ", -1)[7])
+        .containsExactly(
+            "S3.EXPIRE.OBJECT",
+            "S3.CREATE.DELETEMARKER",
+            "S3.TRANSITION_SIA.OBJECT",
+            "S3.TRANSITION.OBJECT",
+            "S3.DELETE.UPLOAD");
   }
 
   @Test

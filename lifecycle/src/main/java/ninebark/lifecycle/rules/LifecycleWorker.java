@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.lifecycle.rules.LifecyclePass.Outcome;
@@ -26,7 +27,10 @@ import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.LifecycleProgress.Stage;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
+import ninebark.metadata.lifecycle.ExecutedAction;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
@@ -66,6 +70,8 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   /** Set before the worker thread starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
+  private volatile Consumer<ExecutedAction> listener = _ -> {};
+
   /** Time since when the oldest possibly due action waits. */
   private volatile Optional<Instant> waitingSince = Optional.empty();
 
@@ -104,6 +110,11 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   public void start(BooleanSupplier isBackgroundLeader) {
     this.isBackgroundLeader = isBackgroundLeader;
     loop.start();
+  }
+
+  /** Sets the listener for all executed actions. Several threads call it. */
+  public void onAction(Consumer<ExecutedAction> listener) {
+    this.listener = listener;
   }
 
   private Duration runIfLeader() throws IOException {
@@ -280,6 +291,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
     var action = actionTag(outcome);
     switch (outcome.effect()) {
       case DONE -> {
+        listener.accept(executed(bucket, outcome));
         count("ninebark.lifecycle.actions", "Actions executed by lifecycle rules", action, 1);
         count(
             "ninebark.lifecycle.bytes",
@@ -311,6 +323,32 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
               action,
               1);
     }
+  }
+
+  private ExecutedAction executed(Bucket bucket, Outcome outcome) {
+    LifecycleTarget target =
+        switch (outcome) {
+          case Outcome.Expired expired -> expired.command().target();
+          case Outcome.Transitioned transition -> transition.request().target();
+        };
+    Optional<VersionId> version =
+        switch (target) {
+          case LifecycleTarget.VersionTarget stored -> Optional.of(stored.version());
+          case LifecycleTarget.ExpiredDeleteMarker(var marker) -> Optional.of(marker);
+          case LifecycleTarget.OpenUpload _ -> Optional.empty();
+        };
+    Optional<VersionId> marker =
+        outcome instanceof Outcome.Expired(_, _, _, Reply.Expire.MarkerAdded(var added))
+            ? Optional.of(added)
+            : Optional.empty();
+    return new ExecutedAction(
+        bucket,
+        key(outcome),
+        outcome.due().action(),
+        version,
+        marker,
+        outcome.bytes(),
+        clock.instant());
   }
 
   private static String reason(Outcome outcome) {

@@ -35,10 +35,13 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.lifecycle.ClassOrder;
+import ninebark.metadata.lifecycle.DueAction;
+import ninebark.metadata.lifecycle.ExecutedAction;
 import ninebark.metadata.lifecycle.LifecycleEvaluator;
 import ninebark.metadata.lifecycle.LifecycleRule;
 import ninebark.metadata.lifecycle.LifecycleRule.Expiration;
@@ -155,6 +158,30 @@ class LifecycleWorkerTest {
     while (worker.runOnce()) {
       // Runs turns until every pass is complete.
     }
+  }
+
+  @Test
+  void the_listener_gets_each_action_that_has_taken_effect() throws IOException {
+    create("bucket", 2);
+    books.put("r", book(rule("r", "001", 2)));
+    rules("bucket", "r");
+    var worker = worker(index);
+    var executed = new ArrayList<ExecutedAction>();
+    worker.onAction(executed::add);
+    now = now.plus(Duration.ofDays(4));
+
+    takeTurns(worker);
+
+    assertThat(executed)
+        .containsExactly(
+            new ExecutedAction(
+                bucket("bucket"),
+                new ObjectKey("001"),
+                new DueAction.Action.ExpireCurrent(),
+                Optional.of(VersionId.NULL),
+                Optional.empty(),
+                7,
+                now));
   }
 
   @Test

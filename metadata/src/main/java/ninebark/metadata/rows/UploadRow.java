@@ -15,7 +15,7 @@ import ninebark.metadata.UploadId;
 /**
  * An open multipart upload. Kind 'U'.
  *
- * @param nextNumber the first sequence number assigned after its creation
+ * @param foundModified time of the object that the key had at the creation; empty if it had none
  */
 public record UploadRow(
     long content,
@@ -28,7 +28,7 @@ public record UploadRow(
     List<Grant> grants,
     ObjectLock lock,
     List<Header> requested,
-    long nextNumber) {
+    Optional<Instant> foundModified) {
   private static final RecordRow<UploadRow> FORMAT = RecordRow.of("upload", 'U', UploadRow.class);
 
   public byte[] encode(byte[] key) {

@@ -89,7 +89,12 @@ final class ChangeRows {
     if (bucket.hasConsumers()) {
       createdBy(batch.command(), batch.requester())
           .map(kind -> batch.isTransfer() ? Change.Kind.COPY : kind)
-          .ifPresent(kind -> add(batch, bucket, of(kind, key, row, Optional.empty())));
+          .ifPresent(
+              kind ->
+                  add(
+                      batch,
+                      bucket,
+                      of(kind, key, row, Change.Detail.Described.of(row.headers()))));
     }
   }
 

@@ -21,6 +21,7 @@ import ninebark.metadata.ImportedVersion;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.PartInfo;
+import ninebark.metadata.Precondition;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Requester;
@@ -756,7 +757,7 @@ final class KeyspaceState {
             create.grants(),
             create.lock(),
             create.requested(),
-            batch.lastContent() + 1);
+            modified(new KeyVersions(rows, bucket.id(), create.key()).current()));
     rows.put(Family.UPLOADS, key, upload.encode(key));
     batch.countUploads(bucket.id(), 1, 0);
     batch.markTiered(bucket.id(), create.storageClass());
@@ -812,11 +813,15 @@ final class KeyspaceState {
     if (refusal.isPresent()) {
       return switch (refusal.get()) {
         case Refusal.Failed(var condition) ->
-            current.isPresent() && isNewerThan(upload, current.get())
-                ? new Reply.CompleteUpload.Conflict(condition)
-                : new Reply.CompleteUpload.PreconditionFailed(condition);
+            new Reply.CompleteUpload.PreconditionFailed(condition);
         case Refusal.NoSuchKey none -> new Reply.CompleteUpload.NoSuchKey();
       };
+    }
+    // A rename is one request, whose condition counts at its end only.
+    if (!(complete.precondition() instanceof Precondition.None)
+        && renamed.isEmpty()
+        && !modified(current).equals(upload.foundModified())) {
+      return new Reply.CompleteUpload.Conflict(current.isEmpty() ? "If-None-Match" : "If-Match");
     }
     if (complete.imported().isPresent() && !stack.accepts(complete.imported().get())) {
       return new Reply.OutOfOrder();
@@ -850,19 +855,8 @@ final class KeyspaceState {
     };
   }
 
-  /** Returns true if an object was committed after the upload was created. */
-  private static boolean isNewerThan(UploadRow upload, StoredVersion.ObjectVersion object) {
-    long number =
-        switch (object.row().place()) {
-          case ObjectRow.Place.Inline(long content) -> content;
-          case ObjectRow.Place.Striped(long content) -> content;
-          case ObjectRow.Place.Parts parts -> object.number();
-        };
-    if (object.modifiedMillis() != upload.initiatedMillis()) {
-      return object.modifiedMillis() > upload.initiatedMillis();
-    }
-    // Within one millisecond the sequence numbers decide; a row without a number counts as older.
-    return upload.nextNumber() > 0 && Math.max(number, object.number()) >= upload.nextNumber();
+  private static Optional<Instant> modified(Optional<StoredVersion.ObjectVersion> object) {
+    return object.map(found -> Instant.ofEpochMilli(found.modifiedMillis()));
   }
 
   private sealed interface PartSelection {

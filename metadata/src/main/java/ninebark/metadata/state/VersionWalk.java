@@ -163,11 +163,16 @@ final class VersionWalk {
     if (after.version().isEmpty() || name.length > ObjectKey.MAX_BYTES) {
       return Optional.of(new Start(RowKeys.after(object), RowKeys.after(object)));
     }
-    long number = number(name, after.version().get());
+    var versions = new KeyVersions(rows, bucket, new ObjectKey(after.key()));
+    long number = number(versions, after.version().get());
+    // If all listed versions were removed since, the page begins with the latest one.
+    boolean isAnyListed =
+        number != START
+            && versions.newest().filter(newest -> newest.number() >= number).isPresent();
     return Optional.of(
-        number == START
-            ? new Start(object, object)
-            : new Start(object, RowKeys.after(RowKeys.version(object, number)), name, number));
+        isAnyListed
+            ? new Start(object, RowKeys.after(RowKeys.version(object, number)), name, number)
+            : new Start(object, object));
   }
 
   /**
@@ -197,9 +202,7 @@ final class VersionWalk {
    * After a removed version of another store the key starts again, because clients delete what they
    * have listed.
    */
-  private long number(byte[] name, VersionId version) {
-    var versions =
-        new KeyVersions(rows, bucket, new ObjectKey(new String(name, StandardCharsets.UTF_8)));
+  private static long number(KeyVersions versions, VersionId version) {
     return versions
         .find(version)
         .map(StoredVersion::number)

@@ -76,9 +76,6 @@ final class IndexModel {
     ObjectLock lock;
     TreeMap<String, Annotation> annotations = new TreeMap<>();
 
-    /** Number of the write; later writes have higher numbers. */
-    final long created;
-
     Version(
         Optional<VersionId> id,
         boolean isMarker,
@@ -92,8 +89,7 @@ final class IndexModel {
         List<Tag> tags,
         List<Grant> grants,
         ObjectLock lock,
-        Bytes bytes,
-        long created) {
+        Bytes bytes) {
       this.id = id;
       this.isMarker = isMarker;
       this.etag = etag;
@@ -107,7 +103,6 @@ final class IndexModel {
       this.grants = grants;
       this.lock = lock;
       this.bytes = bytes;
-      this.created = created;
     }
 
     boolean isNull() {
@@ -125,13 +120,13 @@ final class IndexModel {
   static final class OpenUpload {
     final Command.CreateUpload request;
     final Instant initiated;
-    final long created;
+    final Optional<Instant> found;
     final TreeMap<Integer, Part> parts = new TreeMap<>();
 
-    OpenUpload(Command.CreateUpload request, Instant initiated, long created) {
+    OpenUpload(Command.CreateUpload request, Instant initiated, Optional<Instant> found) {
       this.request = request;
       this.initiated = initiated;
-      this.created = created;
+      this.found = found;
     }
   }
 
@@ -195,7 +190,7 @@ final class IndexModel {
   long lastBucket;
   long gcWatermark;
   private long clock;
-  private long writes;
+
   private long lastNumber;
 
   Instant now() {
@@ -442,7 +437,9 @@ final class IndexModel {
         }
         yield bucket.uploads.computeIfAbsent(
                 new UploadName(create.key().value(), create.upload()),
-                name -> new OpenUpload(create, now(), ++writes))
+                name ->
+                    new OpenUpload(
+                        create, now(), bucket.current(name.key()).map(object -> object.modified)))
             .initiated;
       }
       case Command.PutPart put -> {
@@ -540,8 +537,7 @@ final class IndexModel {
         List.of(),
         List.of(),
         ObjectLock.NONE,
-        new Bytes(List.of(), 0, 0),
-        ++writes);
+        new Bytes(List.of(), 0, 0));
   }
 
   private static Optional<VersionId> idForClient(ModelBucket bucket, Optional<VersionId> id) {
@@ -594,8 +590,7 @@ final class IndexModel {
             object.tags(),
             object.grants(),
             lockForNewVersion(bucket, object.lock()),
-            bytes,
-            ++writes));
+            bytes));
     return new Reply.PutObject.Stored(object.etag(), now(), idForClient(bucket, id));
   }
 
@@ -710,8 +705,7 @@ final class IndexModel {
             requested.tags(),
             requested.grants(),
             lockForNewVersion(bucket, requested.lock()),
-            of.bytes,
-            ++writes);
+            of.bytes);
     if (copy.copyAnnotations()) {
       copied.annotations = new TreeMap<>(of.annotations);
     }
@@ -762,8 +756,7 @@ final class IndexModel {
             moved.tags,
             moved.grants,
             lockForNewVersion(bucket, moved.lock),
-            moved.bytes,
-            ++writes);
+            moved.bytes);
     target.annotations = new TreeMap<>(moved.annotations);
     push(bucket, to, target);
     push(bucket, from, marker(bucket, id));
@@ -824,19 +817,13 @@ final class IndexModel {
     var current = bucket.current(key);
     var failed = failedCondition(complete.precondition(), current);
     if (failed.isPresent()) {
-      if (failed.get().equals(NO_SUCH_KEY)) {
-        return new Reply.CompleteUpload.NoSuchKey();
-      }
-      var object = current.orElseThrow();
-      // In an unversioned bucket, the order of two events within one millisecond may be unknown.
-      boolean isAmbiguous = object.modified.equals(upload.initiated) && object.isNull();
-      boolean isConflict =
-          isAmbiguous
-              ? reply instanceof Reply.CompleteUpload.Conflict
-              : object.created > upload.created;
-      return isConflict
-          ? new Reply.CompleteUpload.Conflict(failed.get())
+      return failed.get().equals(NO_SUCH_KEY)
+          ? new Reply.CompleteUpload.NoSuchKey()
           : new Reply.CompleteUpload.PreconditionFailed(failed.get());
+    }
+    if (!complete.precondition().equals(Precondition.NONE)
+        && !current.map(object -> object.modified).equals(upload.found)) {
+      return new Reply.CompleteUpload.Conflict(current.isEmpty() ? "If-None-Match" : "If-Match");
     }
     var extents = new ArrayList<Extent>();
     long length = 0;
@@ -879,8 +866,7 @@ final class IndexModel {
             upload.request.tags(),
             upload.request.grants(),
             lockForNewVersion(bucket, upload.request.lock()),
-            new Bytes(extents, 0, complete.parts().size()),
-            ++writes));
+            new Bytes(extents, 0, complete.parts().size())));
     var completed =
         new Reply.CompleteUpload.Completed(complete.etag(), now(), length, idForClient(bucket, id));
     bucket.completed.put(name, completed);

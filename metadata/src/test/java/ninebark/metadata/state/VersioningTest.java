@@ -206,7 +206,7 @@ class VersioningTest {
   }
 
   @Test
-  void a_copy_made_after_the_upload_began_is_a_conflict_however_old_its_bytes_are() {
+  void a_copy_made_after_the_upload_began_fails_its_condition_and_the_parts_stay() {
     var bucket = bucket(false);
     put(bucket, KEY);
     now.addAndGet(10);
@@ -239,7 +239,7 @@ class VersioningTest {
                 List.of(),
                 new Precondition.Absent()));
 
-    assertThat(completed).isEqualTo(new Reply.CompleteUpload.Conflict("If-None-Match"));
+    assertThat(completed).isEqualTo(new Reply.CompleteUpload.PreconditionFailed("If-None-Match"));
     assertThat(index.query(new Query.ListParts(bucket, OTHER, upload, 0, 10))).hasSize(1);
   }
 

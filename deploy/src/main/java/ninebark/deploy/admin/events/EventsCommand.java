@@ -70,7 +70,8 @@ public final class EventsCommand extends CommandGroup {
       @Option(
               names = "--property",
               paramLabel = "KEY=VALUE",
-              description = "A setting of Kafka's producer, or max-records for a web server.")
+              description =
+                  "A setting of Kafka's producer. For a web server: max-records=N, or authorization=bearer to send the secret as a token.")
           Map<String, String> properties,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {

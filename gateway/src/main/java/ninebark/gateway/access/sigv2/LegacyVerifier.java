@@ -18,7 +18,6 @@ import javax.crypto.spec.SecretKeySpec;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.AccessKeys;
 import ninebark.gateway.access.sigv4.AmzDate;
-import ninebark.gateway.access.sigv4.PayloadMode;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.access.sigv4.VerifiedSignature;
 import ninebark.gateway.http.error.S3Error;
@@ -65,7 +64,7 @@ public record LegacyVerifier(AccessKeys accessKeys) {
     var effectiveHeaders = presigned ? withHoisted(headers, query) : headers;
     var accessKey = accessKey(claim.accessKeyId(), effectiveHeaders.first("x-amz-security-token"));
     var secret = accessKey.secret();
-    var payload = payloadMode(effectiveHeaders);
+    var payload = SignatureVerifier.unsignedPayloadMode(effectiveHeaders);
     // Clients differ in the spelling that they sign: /bucket or /bucket/, ?delete= or ?delete.
     var spellings = new LinkedHashSet<String>();
     var paths = new ArrayList<>(List.of(target.path()));
@@ -239,23 +238,6 @@ public record LegacyVerifier(AccessKeys accessKeys) {
       }
     }
     return hoisted.count() == 0 ? headers : headers.and(hoisted.build());
-  }
-
-  /**
-   * Returns the payload mode. Version 2 does not sign the body, but a hash sent along must match
-   * it.
-   */
-  private static PayloadMode payloadMode(Headers headers) {
-    var value = headers.first("x-amz-content-sha256");
-    if (value.isEmpty()) {
-      return new PayloadMode.Unsigned();
-    }
-    var mode = SignatureVerifier.payloadMode(value.get());
-    if (mode instanceof PayloadMode.SignedChunks) {
-      throw S3Error.INVALID_REQUEST.because(
-          "Signed chunks require a signature with AWS4-HMAC-SHA256.");
-    }
-    return mode;
   }
 
   /** Returns the HMAC-SHA1 in base64, over one byte per char. */

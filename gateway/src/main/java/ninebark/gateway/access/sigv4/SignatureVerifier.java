@@ -529,6 +529,19 @@ public final class SignatureVerifier {
                 "Missing required header for this request: x-amz-content-sha256"));
   }
 
+  /**
+   * Returns the payload mode of a request without a signature of version 4. A hash that it names
+   * must match its body.
+   */
+  public static PayloadMode unsignedPayloadMode(Headers headers) {
+    var mode = payloadMode(headers.first("x-amz-content-sha256").orElse("UNSIGNED-PAYLOAD"));
+    if (mode instanceof PayloadMode.SignedChunks) {
+      throw S3Error.INVALID_REQUEST.because(
+          "Signed chunks require a signature with AWS4-HMAC-SHA256.");
+    }
+    return mode;
+  }
+
   /** Parses a value of {@code x-amz-content-sha256}. */
   public static PayloadMode payloadMode(String value) {
     return switch (value) {

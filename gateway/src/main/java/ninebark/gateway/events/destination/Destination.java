@@ -64,6 +64,21 @@ public final class Destination implements AutoCloseable {
     return use(client -> client.send(id, key, body));
   }
 
+  /**
+   * Checks the destination of a new rule.
+   *
+   * @param testEvent is sent to a broker or queue, as S3 does
+   * @throws IOException if the destination does not work
+   */
+  public void check(String id, byte[] testEvent) throws IOException, InterruptedException {
+    var _ =
+        use(
+            client -> {
+              client.check(id, testEvent);
+              return id;
+            });
+  }
+
   /** Returns the most events to send together. */
   public int batchCount() {
     return batchCount;

@@ -41,6 +41,11 @@ interface DestinationClient extends AutoCloseable {
     }
   }
 
+  /** Checks the destination of a new rule. */
+  default void check(String id, byte[] testEvent) throws Exception {
+    var _ = send(id, "", testEvent);
+  }
+
   /** Returns false if the connection is lost, and does not open itself again. */
   default boolean isOpen() {
     return true;

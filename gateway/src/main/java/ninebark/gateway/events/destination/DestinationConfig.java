@@ -24,10 +24,11 @@ import ninebark.storagenode.trust.AuthorityTrust;
  * @param url scheme, host and port; the scheme says which kind of server it is
  * @param topic the place on the server: a Kafka topic, NATS subject, RabbitMQ queue, MQTT topic,
  *     Redis stream or SQS queue
- * @param secret password of the user; key of the signatures for a web server
+ * @param secret password of the user; for a web server the key of the signatures, or its token
  * @param authority PEM file with the certificate of the authority that the server's certificate is
  *     from; empty for public authorities
- * @param properties the {@link KafkaProperties}; {@code max-records} for a web server
+ * @param properties the {@link KafkaProperties}; {@code max-records} and {@code authorization} for
+ *     a web server
  */
 public record DestinationConfig(
     String url,
@@ -44,7 +45,14 @@ public record DestinationConfig(
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final String MAX_RECORDS = "max-records";
-  private static final Pattern RECORD_COUNT = Pattern.compile("[1-9]\\d{0,2}");
+  private static final String AUTHORIZATION = "authorization";
+
+  /** The valid properties of a web server. */
+  private static final Map<String, Pattern> OF_WEBHOOK =
+      Map.of(
+          MAX_RECORDS, Pattern.compile("[1-9]\\d{0,2}"), AUTHORIZATION, Pattern.compile("bearer"));
+
+  private static final Pattern TOKEN = Pattern.compile("[!-~][ -~]*");
 
   public DestinationConfig {
     properties = Map.copyOf(properties);
@@ -74,16 +82,26 @@ public record DestinationConfig(
     if (user.isPresent() && secret.isEmpty()) {
       throw new IllegalArgumentException("secret: found nothing, expected the user's password");
     }
-    if (kind.get() == DestinationKind.WEBHOOK
-        && !properties.isEmpty()
-        && (properties.size() > 1
-            || !RECORD_COUNT.matcher(properties.getOrDefault(MAX_RECORDS, "")).matches())) {
-      throw new IllegalArgumentException(
-          "properties: found %s, expected max-records with a number up to 999"
-              .formatted(properties.keySet()));
+    if (kind.get() == DestinationKind.WEBHOOK) {
+      checkWebhook(properties, secret);
     }
     if (kind.get() == DestinationKind.KAFKA) {
       properties.forEach(KafkaProperties::check);
+    }
+  }
+
+  private static void checkWebhook(Map<String, String> properties, Optional<String> secret) {
+    properties.forEach(
+        (name, value) -> {
+          if (!OF_WEBHOOK.containsKey(name) || !OF_WEBHOOK.get(name).matcher(value).matches()) {
+            throw new IllegalArgumentException(
+                "properties: found %s, expected max-records with a number up to 999, or authorization: bearer"
+                    .formatted(properties.keySet()));
+          }
+        });
+    if (properties.containsKey(AUTHORIZATION) && !TOKEN.matcher(secret.orElse("")).matches()) {
+      throw new IllegalArgumentException(
+          "secret: found none or other characters, expected a token in printable ASCII");
     }
   }
 
@@ -137,6 +155,11 @@ public record DestinationConfig(
     return kind() == DestinationKind.WEBHOOK
         ? Integer.parseInt(properties.getOrDefault(MAX_RECORDS, "1"))
         : 1;
+  }
+
+  /** Returns the secret if a web server gets it as a token. */
+  Optional<String> token() {
+    return secret.filter(_ -> properties.containsKey(AUTHORIZATION));
   }
 
   /** Returns the name of the topic, queue or stream. */

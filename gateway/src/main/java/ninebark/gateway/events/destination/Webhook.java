@@ -29,12 +29,17 @@ final class Webhook implements DestinationClient {
   private final URI url;
   private final WebConnections server;
 
+  /** The header with a token; empty if the secret signs the messages. */
+  private final Optional<String> authorization;
+
   /** Empty without a secret. Guarded by itself. */
   private final Optional<Mac> signer;
 
   Webhook(DestinationConfig config) throws IOException, GeneralSecurityException {
     url = URI.create(config.url());
-    var secret = config.secret();
+    // As at MinIO, a token with a blank names its own scheme.
+    authorization = config.token().map(token -> token.contains(" ") ? token : "Bearer " + token);
+    var secret = config.secret().filter(_ -> authorization.isEmpty());
     signer = secret.isPresent() ? Optional.of(signer(secret.get())) : Optional.empty();
     server = config.connections(url);
   }
@@ -56,6 +61,12 @@ final class Webhook implements DestinationClient {
     return "status " + response.status();
   }
 
+  /** Only connects: programs for Lambda and MinIO get no test event there, and fail on it. */
+  @Override
+  public void check(String id, byte[] testEvent) throws IOException, InterruptedException {
+    server.checkConnection();
+  }
+
   @Override
   public void sendEach(Message first, Supplier<Optional<Message>> next)
       throws IOException, InterruptedException {
@@ -73,6 +84,7 @@ final class Webhook implements DestinationClient {
             .add("content-type", "application/json")
             .add("webhook-id", message.id())
             .add("webhook-timestamp", seconds);
+    authorization.ifPresent(value -> headers.add("authorization", value));
     signer.ifPresent(
         mac -> headers.add("webhook-signature", "v1," + signature(mac, message, seconds)));
     return new WebConnections.Request(headers.build(), message.body());

@@ -7,9 +7,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.gateway.protocol.document.S3Event;
+import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
 import ninebark.metadata.ETag;
@@ -20,9 +22,9 @@ import ninebark.metadata.Versioning;
 import tools.jackson.core.io.JsonStringEncoder;
 
 /**
- * The messages of S3 about events, with the fields {@code EventName} and {@code Key} that MinIO
- * adds to them. They are joined from texts, which takes a fraction of a generator's time for each
- * upload. All values that a user can choose pass {@link #quoted}.
+ * The messages of S3 about events, with the fields that MinIO adds to them. They are joined from
+ * texts, which takes a fraction of a generator's time for each upload. All values that a user can
+ * choose pass {@link #quoted}.
  */
 public final class EventRecord {
   /** Principal and address of changes by the store itself. */
@@ -35,28 +37,38 @@ public final class EventRecord {
 
   private EventRecord() {}
 
+  private enum Form {
+    /** For a destination, as S3 sends it. */
+    MESSAGE,
+    /**
+     * For a client that watches, as MinIO sends it: names of events begin with s3, and keys are not
+     * encoded.
+     */
+    LINE
+  }
+
   /** A change with the rule that selects it. */
   record Selected(NotificationDocument.Rule rule, Change change) {}
 
   static byte[] of(Bucket bucket, NotificationDocument.Rule rule, Change change) {
-    return bytes("{" + fields(bucket, rule, change, "") + "}");
+    return bytes("{" + fields(bucket, rule, change, Form.MESSAGE) + "}");
   }
 
   /** Returns a message with several records, which S3's format allows but S3 does not send. */
   static byte[] of(Bucket bucket, List<Selected> changes) {
     var message = new StringJoiner(",", "{\"Records\":[", "]}");
-    changes.forEach(each -> message.add(record(bucket, each.rule(), each.change(), "")));
+    changes.forEach(each -> message.add(record(bucket, each.rule(), each.change(), Form.MESSAGE)));
     return bytes(message.toString());
   }
 
   /**
-   * Returns the line that MinIO's clients expect, which begins the names of events with s3.
+   * Returns the line that MinIO's clients expect.
    *
    * @param position after which the client's next request continues
    */
   public static byte[] line(
       Bucket bucket, NotificationDocument.Rule rule, Change change, String position) {
-    return line(fields(bucket, rule, change, "s3:"), position);
+    return line(fields(bucket, rule, change, Form.LINE), position);
   }
 
   /** Returns a line about changes that are no longer kept. */
@@ -74,10 +86,10 @@ public final class EventRecord {
   }
 
   private static String fields(
-      Bucket bucket, NotificationDocument.Rule rule, Change change, String scheme) {
+      Bucket bucket, NotificationDocument.Rule rule, Change change, Form form) {
     return ("\"EventName\":\"s3:" + eventOf(change))
         + ("\",\"Key\":" + quoted(bucket.name().value() + "/" + change.key().value()))
-        + (",\"Records\":[" + record(bucket, rule, change, scheme) + "]");
+        + (",\"Records\":[" + record(bucket, rule, change, form) + "]");
   }
 
   private static String eventOf(Change change) {
@@ -85,40 +97,64 @@ public final class EventRecord {
   }
 
   private static String record(
-      Bucket bucket, NotificationDocument.Rule rule, Change change, String scheme) {
+      Bucket bucket, NotificationDocument.Rule rule, Change change, Form form) {
     var requester = change.requester();
     var principal = quoted(requester.map(Requester::principal).orElse(SERVICE));
-    var address = quoted(requester.map(Requester::address).orElse(SERVICE));
-    var requestId = quoted(requester.map(Requester::requestId).orElse(""));
+    var address =
+        quoted(requester.map(Requester::address).filter(text -> !text.isEmpty()).orElse(SERVICE));
+    var requestId = requester.map(Requester::requestId).orElse("");
+    var detail = change.detail().filter(each -> !(each instanceof Change.Detail.Described));
     var name = bucket.name().value();
     // S3 increases the version for events with fields that others lack.
-    return ("{\"eventVersion\":" + (change.detail().isPresent() ? "\"2.3\"" : "\"2.1\""))
+    return ("{\"eventVersion\":" + (detail.isPresent() ? "\"2.3\"" : "\"2.1\""))
         + (",\"eventSource\":\"aws:s3\",\"awsRegion\":" + quoted(bucket.region()))
         + (",\"eventTime\":" + quoted(change.time()))
-        + (",\"eventName\":\"" + scheme + eventOf(change))
+        + (",\"eventName\":\"" + (form == Form.LINE ? "s3:" : "") + eventOf(change))
         + ("\",\"userIdentity\":{\"principalId\":" + principal)
         + ("},\"requestParameters\":{\"sourceIPAddress\":" + address)
-        + ("},\"responseElements\":{\"x-amz-request-id\":" + requestId)
+        + ("},\"responseElements\":{\"x-amz-request-id\":" + quoted(requestId))
+        + (",\"x-amz-id-2\":" + quoted(RequestIds.extended(requestId)))
         + ("},\"s3\":{\"s3SchemaVersion\":\"1.0\",\"configurationId\":" + quoted(rule.id()))
         + (",\"bucket\":{\"name\":" + quoted(name))
         + (",\"ownerIdentity\":{\"principalId\":" + quoted(bucket.owner().value()))
         + ("},\"arn\":" + quoted("arn:aws:s3:::" + name))
-        + ("},\"object\":" + object(bucket, change) + annotation(change))
-        + ("}" + change.detail().map(detail -> detail(change.kind(), detail)).orElse("") + "}");
+        + ("},\"object\":" + object(bucket, change, form) + annotation(change))
+        + ("}" + detail.map(each -> detail(change.kind(), each)).orElse("") + "}");
   }
 
-  private static String object(Bucket bucket, Change change) {
-    // As S3 encodes it: unquote_plus of Python and decodeURIComponent read it.
-    var key = URLEncoder.encode(change.key().value(), StandardCharsets.UTF_8).replace("%2F", "/");
+  private static String object(Bucket bucket, Change change, Form form) {
+    var key =
+        switch (form) {
+          // As S3 encodes it: unquote_plus of Python reads it.
+          case MESSAGE ->
+              URLEncoder.encode(change.key().value(), StandardCharsets.UTF_8).replace("%2F", "/");
+          case LINE -> change.key().value();
+        };
     boolean hasVersion =
         bucket.versioning() != Versioning.OFF || !change.version().equals(VersionId.NULL);
-    return ("{\"key\":" + quoted(key) + content(change.length(), change.etag()))
+    return ("{\"key\":" + quoted(key) + content(change.length(), change.etag()) + metadata(change))
         + (hasVersion ? ",\"versionId\":" + quoted(change.version().text()) : "")
         + (",\"sequencer\":\"" + sequencer(change.sequence()) + "\"}");
   }
 
   private static String content(long length, Optional<ETag> etag) {
     return etag.isEmpty() ? "" : ",\"size\":" + length + ",\"eTag\":" + quoted(etag.get().value());
+  }
+
+  private static String metadata(Change change) {
+    if (!(change.detail().orElse(null) instanceof Change.Detail.Described(var headers))) {
+      return "";
+    }
+    var type = "";
+    var all = new StringJoiner(",", ",\"userMetadata\":{", "}");
+    for (var header : headers) {
+      var value = quoted(Headers.text(header.value()));
+      all.add(quoted(Headers.minioName(header.name())) + ":" + value);
+      if (header.name().equals("content-type")) {
+        type = ",\"contentType\":" + value;
+      }
+    }
+    return type + all;
   }
 
   private static String annotation(Change change) {
@@ -138,7 +174,7 @@ public final class EventRecord {
           "lifecycleRestoreStorageClass":%s}}\
           """
               .formatted(quoted(expires), quoted(storageClass));
-      case Change.Detail.Annotation _, Change.Detail.Restored _ -> "";
+      case Change.Detail.Annotation _, Change.Detail.Described _, Change.Detail.Restored _ -> "";
       case Change.Detail.Moved(var storageClass) ->
           ",\"lifecycleEventData\":{\"transitionEventData\":{\"destinationStorageClass\":%s}}"
               .formatted(quoted(storageClass));

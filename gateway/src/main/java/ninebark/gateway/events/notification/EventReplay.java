@@ -89,6 +89,6 @@ public record EventReplay(Index index, Destinations destinations) {
                     info.length(),
                     info.lastModified(),
                     Optional.empty(),
-                    Optional.empty()));
+                    Change.Detail.Described.of(info.headers())));
   }
 }

@@ -1,16 +1,21 @@
 package ninebark.gateway.http.message;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The headers of an HTTP message in their original order. Names are lower case; each char of a
  * value is one byte. Immutable.
  */
 public final class Headers {
+  private static final Pattern WORD_START = Pattern.compile("(^|-)[a-z]");
+
   public static final Headers EMPTY = new Headers(new String[0], new String[0], 0);
 
   private final String[] names;
@@ -128,5 +133,21 @@ public final class Headers {
       }
       return name;
     }
+  }
+
+  /** Returns the text of a value, whose chars are bytes: UTF-8, or otherwise Latin-1. */
+  public static String text(String value) {
+    return PercentCoding.utf8(ByteBuffer.wrap(value.getBytes(StandardCharsets.ISO_8859_1)))
+        .orElse(value);
+  }
+
+  /**
+   * Returns a name as MinIO's documents have it: {@code X-Amz-Meta-Some-Name}, but {@code
+   * content-type}.
+   */
+  public static String minioName(String name) {
+    return name.startsWith("x-amz-meta-")
+        ? WORD_START.matcher(name).replaceAll(start -> start.group().toUpperCase(Locale.ROOT))
+        : name;
   }
 }

@@ -114,6 +114,7 @@ public record InventoryDocument(
    *
    * @param account that must own the bucket; empty for any
    * @param prefix of their names; empty for none
+   * @param isEncrypted false if the default encryption of the bucket applies
    * @param encryptionKey KMS key; empty for the store's own key
    */
   public record Target(
@@ -121,6 +122,7 @@ public record InventoryDocument(
       Optional<String> account,
       String prefix,
       Format format,
+      boolean isEncrypted,
       Optional<String> encryptionKey) {}
 
   public InventoryDocument {
@@ -168,6 +170,7 @@ public record InventoryDocument(
         destination.optional("AccountId"),
         destination.optional("Prefix").orElse(""),
         format,
+        destination.child("Encryption").filter(each -> !each.children().isEmpty()).isPresent(),
         destination
             .child("Encryption")
             .flatMap(each -> each.child("SSE-KMS"))

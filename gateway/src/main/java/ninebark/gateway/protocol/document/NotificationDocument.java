@@ -7,6 +7,8 @@ import static ninebark.gateway.http.xml.XmlShape.optional;
 import static ninebark.gateway.http.xml.XmlShape.required;
 import static ninebark.gateway.http.xml.XmlShape.someText;
 
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -15,6 +17,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlShape;
@@ -59,21 +64,53 @@ public record NotificationDocument(List<Rule> rules) {
       List.of("TopicConfiguration", "CloudFunctionConfiguration", "EventBridgeConfiguration");
 
   /**
+   * A prefix or suffix of keys.
+   *
+   * @param name as the client wrote it; Terraform and MinIO's clients differ in case
+   * @param value as the client wrote it; empty for all keys
+   * @param texts the texts that match
+   */
+  public record KeyFilter(String name, String value, List<String> texts) {
+    public static final KeyFilter ALL = literal("");
+
+    static KeyFilter literal(String value) {
+      return new KeyFilter("", value, List.of(value));
+    }
+
+    /** S3 takes the value as encoded like the keys in events, MinIO as it is. Both match. */
+    static KeyFilter of(String name, String value) {
+      try {
+        var decoded = URLDecoder.decode(value, StandardCharsets.UTF_8);
+        return new KeyFilter(name, value, Stream.of(value, decoded).distinct().toList());
+      } catch (IllegalArgumentException notEncoded) {
+        return new KeyFilter(name, value, List.of(value));
+      }
+    }
+
+    private boolean matches(Predicate<String> test) {
+      return texts.stream().anyMatch(test);
+    }
+
+    private boolean overlaps(KeyFilter other, BiPredicate<String, String> contains) {
+      return matches(
+          one -> other.matches(two -> contains.test(one, two) || contains.test(two, one)));
+    }
+  }
+
+  /**
    * A rule.
    *
    * @param destination ARN
    * @param eventNames as the client wrote them, such as {@code s3:ObjectCreated:*}
    * @param events that these names select
-   * @param prefix of the keys; empty for all
-   * @param suffix of the keys; empty for all
    */
   public record Rule(
       String id,
       String destination,
       List<String> eventNames,
       Set<S3Event> events,
-      String prefix,
-      String suffix) {
+      KeyFilter prefix,
+      KeyFilter suffix) {
     public Rule {
       eventNames = List.copyOf(eventNames);
       events = Collections.unmodifiableSet(EnumSet.copyOf(events));
@@ -89,7 +126,7 @@ public record NotificationDocument(List<Rule> rules) {
       if (events.isEmpty()) {
         events.addAll(S3Event.named(names.getFirst()));
       }
-      return new Rule("", "", names, events, prefix, suffix);
+      return new Rule("", "", names, events, KeyFilter.literal(prefix), KeyFilter.literal(suffix));
     }
 
     /** Returns true if the rule selects this change. */
@@ -99,15 +136,15 @@ public record NotificationDocument(List<Rule> rules) {
     }
 
     private boolean matches(String key) {
-      return key.startsWith(prefix) && key.endsWith(suffix);
+      return prefix.matches(key::startsWith) && suffix.matches(key::endsWith);
     }
 
     /** Returns true if both rules could send the same event to the same destination. */
     private boolean overlaps(Rule other) {
       return destination.equals(other.destination)
           && !Collections.disjoint(events, other.events)
-          && (prefix.startsWith(other.prefix) || other.prefix.startsWith(prefix))
-          && (suffix.endsWith(other.suffix) || other.suffix.endsWith(suffix));
+          && prefix.overlaps(other.prefix, String::startsWith)
+          && suffix.overlaps(other.suffix, String::endsWith);
     }
   }
 
@@ -155,15 +192,15 @@ public record NotificationDocument(List<Rule> rules) {
     var names = queue.all("Event").stream().map(XmlElement::text).toList();
     var events = EnumSet.noneOf(S3Event.class);
     names.forEach(name -> events.addAll(S3Event.named(name)));
-    var prefix = Optional.<String>empty();
-    var suffix = Optional.<String>empty();
+    var prefix = Optional.<KeyFilter>empty();
+    var suffix = Optional.<KeyFilter>empty();
     var filters =
         queue
             .child("Filter")
             .flatMap(filter -> filter.child("S3Key"))
             .map(key -> key.all("FilterRule"));
     for (var filter : filters.orElse(List.of())) {
-      var value = Optional.of(filter.required("Value"));
+      var value = Optional.of(KeyFilter.of(filter.required("Name"), filter.required("Value")));
       var name = filter.required("Name").toLowerCase(Locale.ROOT);
       if (name.equals("prefix") && prefix.isEmpty()) {
         prefix = value;
@@ -182,8 +219,8 @@ public record NotificationDocument(List<Rule> rules) {
         queue.required("Queue"),
         names,
         events,
-        prefix.orElse(""),
-        suffix.orElse(""));
+        prefix.orElse(KeyFilter.ALL),
+        suffix.orElse(KeyFilter.ALL));
   }
 
   /** Returns the document with the ids that were generated for rules without one. */
@@ -192,10 +229,10 @@ public record NotificationDocument(List<Rule> rules) {
     for (var rule : rules) {
       document.open("QueueConfiguration").text("Id", rule.id()).text("Queue", rule.destination());
       rule.eventNames().forEach(name -> document.text("Event", name));
-      if (!rule.prefix().isEmpty() || !rule.suffix().isEmpty()) {
+      if (!rule.prefix().value().isEmpty() || !rule.suffix().value().isEmpty()) {
         document.open("Filter").open("S3Key");
-        filter(document, "prefix", rule.prefix());
-        filter(document, "suffix", rule.suffix());
+        filter(document, rule.prefix());
+        filter(document, rule.suffix());
         document.close("S3Key").close("Filter");
       }
       document.close("QueueConfiguration");
@@ -203,9 +240,13 @@ public record NotificationDocument(List<Rule> rules) {
     return document.close(ROOT).string();
   }
 
-  private static void filter(XmlWriter document, String name, String value) {
-    if (!value.isEmpty()) {
-      document.open("FilterRule").text("Name", name).text("Value", value).close("FilterRule");
+  private static void filter(XmlWriter document, KeyFilter filter) {
+    if (!filter.value().isEmpty()) {
+      document
+          .open("FilterRule")
+          .text("Name", filter.name())
+          .text("Value", filter.value())
+          .close("FilterRule");
     }
   }
 }

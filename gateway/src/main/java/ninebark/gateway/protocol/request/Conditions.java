@@ -28,11 +28,13 @@ public final class Conditions {
     record Failed(String condition) implements Decision {}
   }
 
-  public static Decision evaluateRead(Headers headers, ETag etag, Instant lastModified) {
+  public static Decision evaluateRead(
+      Headers headers, ETag etag, Instant lastModified, Instant now) {
     return evaluate(
         headers,
         etag,
         lastModified,
+        now,
         "if-match",
         "if-unmodified-since",
         "if-none-match",
@@ -43,12 +45,14 @@ public final class Conditions {
    * Evaluates the conditions on a copy source. They are the same as for reads, but each failure has
    * status 412.
    */
-  public static void checkCopySource(Headers headers, ETag etag, Instant lastModified) {
+  public static void checkCopySource(
+      Headers headers, ETag etag, Instant lastModified, Instant now) {
     var decision =
         evaluate(
             headers,
             etag,
             lastModified,
+            now,
             "x-amz-copy-source-if-match",
             "x-amz-copy-source-if-unmodified-since",
             "x-amz-copy-source-if-none-match",
@@ -68,6 +72,7 @@ public final class Conditions {
       Headers headers,
       ETag etag,
       Instant lastModified,
+      Instant now,
       String ifMatchHeader,
       String ifUnmodifiedSinceHeader,
       String ifNoneMatchHeader,
@@ -87,11 +92,17 @@ public final class Conditions {
     }
     var noneMatch = headers.first(ifNoneMatchHeader);
     if (noneMatch.isPresent()) {
-      if (matches(noneMatch.get(), etag)) {
+      if (matches(withoutWeakMark(noneMatch.get()), etag)) {
         return new Decision.NotModified();
       }
     } else {
-      var modifiedSince = headers.first(ifModifiedSinceHeader).flatMap(HttpDates::parse);
+      // S3 ignores a date in the future. The object's own may be one, by the clock of another
+      // server.
+      var modifiedSince =
+          headers
+              .first(ifModifiedSinceHeader)
+              .flatMap(HttpDates::parse)
+              .filter(date -> !date.isAfter(now) || !date.isAfter(modified));
       if (modifiedSince.isPresent() && !modified.isAfter(modifiedSince.get())) {
         return new Decision.NotModified();
       }
@@ -153,6 +164,21 @@ public final class Conditions {
       case 0 -> Precondition.NONE;
       case 1 -> parts.getFirst();
       default -> new Precondition.AllOf(parts);
+    };
+  }
+
+  /** Returns true if the result of a condition tells more about an object than its existence. */
+  public static boolean revealsObject(Precondition precondition) {
+    return switch (precondition) {
+      case Precondition.None _, Precondition.Absent _, Precondition.Present _ -> false;
+      case Precondition.Matches _,
+          Precondition.Differs _,
+          Precondition.ModifiedSince _,
+          Precondition.UnmodifiedSince _,
+          Precondition.ModifiedAt _,
+          Precondition.HasLength _ ->
+          true;
+      case Precondition.AllOf(var parts) -> parts.stream().anyMatch(Conditions::revealsObject);
     };
   }
 
@@ -228,6 +254,14 @@ public final class Conditions {
       case Precondition.HasLength length -> {}
       case Precondition.AllOf(var parts) -> parts.forEach(part -> checkEarly(part, current));
     }
+  }
+
+  /**
+   * Returns entity tags for the weak comparison of {@code If-None-Match} (RFC 9110 13.1.2). Proxies
+   * that compress responses mark their ETags as weak.
+   */
+  public static String withoutWeakMark(String tags) {
+    return tags.replace("W/\"", "\"");
   }
 
   private static boolean matches(String header, ETag etag) {

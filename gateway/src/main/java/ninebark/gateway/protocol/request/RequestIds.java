@@ -1,5 +1,7 @@
 package ninebark.gateway.protocol.request;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Creates the ids of requests, which clients see in {@code x-amz-request-id}. */
@@ -15,5 +17,13 @@ public final class RequestIds {
       text[i] = HEX[(int) (bits >>> (4 * i)) & 15];
     }
     return new String(text);
+  }
+
+  /**
+   * Returns the value of {@code x-amz-id-2}. It is derived from the id, so events and logs can name
+   * it without storing it.
+   */
+  public static String extended(String id) {
+    return Base64.getEncoder().encodeToString(id.getBytes(StandardCharsets.US_ASCII));
   }
 }

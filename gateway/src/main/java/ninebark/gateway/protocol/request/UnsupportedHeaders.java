@@ -99,7 +99,9 @@ public final class UnsupportedHeaders {
       supportedBy.put("x-amz-server-side-encryption-customer-" + name, withKey);
       supportedBy.put("x-amz-copy-source-server-side-encryption-customer-" + name, copies);
     }
-    supportedBy.put("x-amz-tagging-directive", Set.of(S3Operation.COPY_OBJECT));
+    supportedBy.put(
+        "x-amz-tagging-directive",
+        Set.of(S3Operation.COPY_OBJECT, S3Operation.GET_OBJECT, S3Operation.HEAD_OBJECT));
     supportedBy.put("x-amz-object-annotation-directive", Set.of(S3Operation.COPY_OBJECT));
     supportedBy.put("x-amz-copy-source-range", Set.of(S3Operation.UPLOAD_PART_COPY));
     supportedBy.put("x-amz-rename-source", Set.of(S3Operation.RENAME_OBJECT));
@@ -182,8 +184,11 @@ public final class UnsupportedHeaders {
 
   /** Returns true if the header disables a feature, which some clients send by default. */
   private static boolean isOff(String name, String value) {
-    return (name.equals("x-amz-bucket-object-lock-enabled")
-            || name.equals("x-amz-bypass-governance-retention"))
-        && value.equalsIgnoreCase("false");
+    return switch (name) {
+      case "x-amz-bucket-object-lock-enabled", "x-amz-bypass-governance-retention" ->
+          value.equalsIgnoreCase("false");
+      case "x-amz-bucket-namespace" -> value.equals("global");
+      default -> false;
+    };
   }
 }

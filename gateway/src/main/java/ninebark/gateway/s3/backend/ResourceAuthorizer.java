@@ -3,10 +3,12 @@ package ninebark.gateway.s3.backend;
 import java.io.IOException;
 import java.util.List;
 import ninebark.gateway.access.policy.Policy;
+import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.Precondition;
 
 /**
  * Authorizes the accesses of a request that depend on its headers or its body: the source of a
@@ -53,5 +55,24 @@ public interface ResourceAuthorizer {
   /** Authorizes a further action on the requested object. */
   default void authorize(S3Request request, String action) throws IOException {
     var _ = authorize(request, Access.toTarget(request, action));
+  }
+
+  /** Authorizes the condition of a change to the requested object. */
+  default void authorizeCondition(S3Request request, Precondition condition) throws IOException {
+    authorizeCondition(request, Access.toTarget(request), condition);
+  }
+
+  /**
+   * Authorizes the condition of a change. A condition on ETag, size or time lets the caller test
+   * guesses of an object's content, so it needs the right to read the object.
+   */
+  default void authorizeCondition(S3Request request, Access change, Precondition condition)
+      throws IOException {
+    if (Conditions.revealsObject(condition)) {
+      var _ =
+          authorize(
+              request,
+              Access.as(S3Operation.GET_OBJECT, change.version(), change.bucket(), change.key()));
+    }
   }
 }

@@ -48,9 +48,12 @@ public final class InventoryReport {
   private static final int ROWS_PER_FILE = 1_000_000;
   private static final int PAGE = 1_000;
 
+  /** As at S3, times in names are whole hours: tables for inventories compute these names. */
   private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+      DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH'-00Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+  private static final DateTimeFormatter HIVE_TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd-HH'-00'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final Pattern TIME_FOLDER =
       Pattern.compile("/\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\dZ/$");
 
@@ -98,6 +101,7 @@ public final class InventoryReport {
     var file = Files.createTempFile("ninebark-inventory", "");
     try {
       writeLists(file);
+      writeSymlink(file, now);
       writeManifest(file, now);
     } finally {
       Files.deleteIfExists(file);
@@ -191,6 +195,20 @@ public final class InventoryReport {
       var _ = in.transferTo(OutputStream.nullOutputStream());
     }
     return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /** Writes the addresses of the lists, through which Trino, Hive and Athena read them. */
+  private void writeSymlink(Path file, Instant now) throws IOException {
+    var addresses = new StringBuilder();
+    for (var list : files) {
+      addresses.append(
+          "s3://%s/%s\n".formatted(inventory.target().bucket(), list.get("key").stringValue()));
+    }
+    Files.writeString(file, addresses);
+    target.put(
+        folder(bucket, inventory) + "hive/dt=" + HIVE_TIME.format(now) + "/symlink.txt",
+        "text/plain",
+        file);
   }
 
   private void writeManifest(Path file, Instant now) throws IOException {

@@ -4,10 +4,13 @@ import java.io.IOException;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.document.InventoryDocument;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.inventory.InventoryReport;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.metadata.Bucket;
 
 /** The target buckets of inventories. */
@@ -31,13 +34,24 @@ public record BucketInventory(Backend backend) {
     }
     var folder = InventoryReport.folder(source, inventory);
     if (!new ServiceTarget(backend, into.get())
-        .allows(service(source), folder + "data/", request)) {
+        .allows(service(source), folder + "data/", headers(inventory.target()), request)) {
       throw S3Error.invalidArgument(
           "The policy of bucket %s must allow the service %s to perform s3:PutObject on %s*."
               .formatted(target, Policy.INVENTORY, folder),
           "Bucket",
           target);
     }
+  }
+
+  /** Returns the headers of the uploads that policies can test. S3 sends the same. */
+  public static Headers headers(InventoryDocument.Target target) {
+    var headers = Headers.builder().add(AccessControlList.CANNED, "bucket-owner-full-control");
+    if (target.isEncrypted()) {
+      headers.add(
+          ObjectEncryption.ALGORITHM, target.encryptionKey().isPresent() ? "aws:kms" : "AES256");
+    }
+    target.encryptionKey().ifPresent(key -> headers.add(ObjectEncryption.KMS_KEY, key));
+    return headers.build();
   }
 
   /** Returns the sender of the inventories of a bucket. */

@@ -45,7 +45,8 @@ public record BucketLogging(Backend backend) {
       throw S3Error.INVALID_TARGET_BUCKET_FOR_LOGGING.with("TargetBucket", target.bucket());
     }
     var log = target.prefix() + "log";
-    if (!new ServiceTarget(backend, into.get()).allows(service(source), log, request)) {
+    if (!new ServiceTarget(backend, into.get())
+        .allows(service(source), log, Headers.EMPTY, request)) {
       throw S3Error.INVALID_TARGET_BUCKET_FOR_LOGGING.because(
           "The policy of bucket %s must allow the service %s to perform s3:PutObject on %s*."
               .formatted(target.bucket(), Policy.LOG_DELIVERY, target.prefix()));

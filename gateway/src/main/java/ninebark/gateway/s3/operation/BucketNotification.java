@@ -44,6 +44,11 @@ record BucketNotification(Backend backend) {
   S3Response put(S3Request request) throws IOException {
     var document = NotificationDocument.KIND.parser().apply(RequestDocument.text(request, backend));
     var destinations = document.rules().stream().map(Rule::destination).collect(Collectors.toSet());
+    // Not in the parser, which also reads stored documents.
+    if (document.rules().stream().map(Rule::id).distinct().count() < document.rules().size()) {
+      throw S3Error.INVALID_ARGUMENT.because(
+          "Same ID used for multiple configurations. IDs must be unique.");
+    }
     for (var arn : destinations) {
       if (backend.destinations().find(arn).isEmpty()) {
         throw refused(
@@ -77,24 +82,23 @@ record BucketNotification(Backend backend) {
         .collect(Collectors.toSet());
   }
 
-  /** Sends a test event to each destination, and refuses the configuration if one fails. */
+  /** Checks each destination, and refuses the configuration if one fails. */
   private void sendTests(S3Request request, List<String> destinations) throws IOException {
     var message =
         EventRecord.test(request.bucket().name().value(), request.requestId(), request.now());
     for (var arn : destinations) {
       try {
-        var _ =
-            backend.destinations().find(arn).orElseThrow().send(request.requestId(), "", message);
+        backend.destinations().find(arn).orElseThrow().check(request.requestId(), message);
       } catch (InterruptedException stopping) {
         Thread.currentThread().interrupt();
         throw new IOException("the server is stopping", stopping);
       } catch (IOException failure) {
         // Owners of buckets need not know the operator's network.
-        LOG.warn("{} did not accept a test event: {}", arn, failure.toString());
+        LOG.warn("{} failed its test: {}", arn, failure.toString());
         throw refused(
             arn,
-            ("Unable to validate the following destination configurations: %1$s did not accept a"
-                    + " test event. The operator finds the reason by 'ninebark events test %1$s'.")
+            ("Unable to validate the following destination configurations: %1$s failed its"
+                    + " test. The operator finds the reason by 'ninebark events test %1$s'.")
                 .formatted(arn));
       }
     }

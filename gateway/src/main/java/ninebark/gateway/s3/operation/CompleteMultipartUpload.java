@@ -50,6 +50,7 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
     var id = RequestedUpload.id(request);
     var bucket = request.bucket();
     var precondition = Conditions.writePrecondition(request.headers());
+    backend.authorizer().authorizeCondition(request, precondition);
     var requestedParts = requestedParts(request);
     var upload = backend.query(new Query.FindUpload(bucket.id(), request.key(), id));
     if (upload.isEmpty()) {
@@ -91,7 +92,9 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
       case Reply.CompleteUpload.NoSuchBucket() -> throw request.noSuchBucket();
       case Reply.CompleteUpload.InvalidPart(var number) -> throw invalidPart(id, number, "");
       case Reply.CompleteUpload.Conflict(var condition) ->
-          throw S3Error.CONDITIONAL_REQUEST_CONFLICT.with("Condition", condition);
+          throw S3Error.CONDITIONAL_REQUEST_CONFLICT
+              .with("Condition", condition)
+              .with("Key", request.key().value());
       case Reply.CompleteUpload.PartTooSmall(var number, var length, var etag) ->
           throw entityTooSmall(number, length, etag);
       case Reply.CompleteUpload.PreconditionFailed(var condition) ->

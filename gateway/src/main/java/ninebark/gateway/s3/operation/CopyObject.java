@@ -94,7 +94,7 @@ record CopyObject(Backend backend) implements Operation {
     var lifecycle = LifecycleHeaders.of(request, backend);
     for (int attempt = 0; ; attempt++) {
       // Looks up and checks the source in each attempt, because it may be another object by now.
-      var source = copy.source().open(request, backend);
+      var source = new KeyLog(backend, request, "REST.COPY.OBJECT_GET", 200).open(copy.source());
       var sourceEncryption = ObjectEncryption.toCopy(request, backend, source.info().headers());
       check(request, copy, source.found());
       var copied =
@@ -147,9 +147,11 @@ record CopyObject(Backend backend) implements Operation {
       throw S3Error.invalidArgument(
           "Unknown annotation directive.", ANNOTATION_DIRECTIVE, annotations);
     }
+    var precondition = Conditions.writePrecondition(headers);
+    backend.authorizer().authorizeCondition(request, precondition);
     return new CopyRequest(
         source,
-        Conditions.writePrecondition(headers),
+        precondition,
         replacesHeaders,
         replacesHeaders ? ObjectMetadata.of(headers, Limits.MAX_METADATA_BYTES) : List.of(),
         ObjectEncryption.requested(request, backend),

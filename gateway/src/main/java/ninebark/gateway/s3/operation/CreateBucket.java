@@ -208,6 +208,9 @@ record CreateBucket(Backend backend) implements Operation {
     if (request.headers().has(MigrationHeader.NAME)) {
       documents.put(DocumentName.COPYING, "");
     }
+    if (request.isFromMinioClient() && ownership.isEmpty()) {
+      documents.put(DocumentName.OF_MINIO_CLIENT, "");
+    }
     if (!isWithoutBlock(request)) {
       documents.put(PublicAccessBlock.KIND.name(), PublicAccessBlock.ALL.text());
     }

@@ -20,6 +20,7 @@ import ninebark.gateway.s3.parameter.LockHeaders;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.s3.parameter.ObjectTags;
+import ninebark.gateway.s3.parameter.RequestedUpload;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
@@ -40,7 +41,9 @@ record CreateMultipartUpload(Backend backend) implements Operation {
         new Command.CreateUpload(
             bucket.id(),
             request.key(),
-            imported.map(each -> each.uploadId(request)).orElseGet(backend.uploadIds()),
+            imported
+                .map(each -> each.uploadId(request))
+                .orElseGet(() -> RequestedUpload.issue(request, backend.uploadIds().get())),
             backend.contentIds().getAsLong(),
             backend.storageClasses().requested(request.headers()),
             acl.owner(),

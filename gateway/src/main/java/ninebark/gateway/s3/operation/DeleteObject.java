@@ -36,6 +36,7 @@ record DeleteObject(Backend backend) implements Operation {
         && !(precondition instanceof Precondition.None)) {
       throw S3Error.headerNotImplemented("If-Match");
     }
+    backend.authorizer().authorizeCondition(request, precondition);
     var command =
         new Command.DeleteObject(
             bucket.id(),
@@ -47,6 +48,8 @@ record DeleteObject(Backend backend) implements Operation {
       case Reply.DeleteObject.Deleted(var version, boolean marker) ->
           deleted(version.map(VersionId::text).orElse(""), marker);
       case Reply.DeleteObject.MarkerAdded(var version) -> deleted(version.text(), true);
+      case Reply.DeleteObject.NotFound() when RequestedVersion.isMalformed(bucket, selector) ->
+          throw RequestedVersion.of(request).notFound();
       case Reply.DeleteObject.NotFound() ->
           selector instanceof VersionSelector.Exactly(var id)
               ? deleted(id.text(), false)

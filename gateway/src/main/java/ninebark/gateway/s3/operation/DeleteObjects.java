@@ -66,7 +66,7 @@ record DeleteObjects(Backend backend) implements Operation {
           entry.error().isPresent()
               ? Optional.<Reply.DeleteObject>empty()
               : Optional.of(replies.get(next++));
-      var error = entry.error().or(() -> reply.flatMap(DeleteObjects::errorOf));
+      var error = entry.error().or(() -> reply.flatMap(each -> errorOf(request, entry, each)));
       if (error.isPresent()) {
         writeError(xml, entry, error.get());
       } else if (!quiet) {
@@ -75,6 +75,15 @@ record DeleteObjects(Backend backend) implements Operation {
       log.add(entry.key(), entry.version(), error);
     }
     return S3Response.xml(xml.close("DeleteResult"));
+  }
+
+  private static Optional<S3Exception> errorOf(
+      S3Request request, Entry entry, Reply.DeleteObject reply) {
+    boolean isMalformed =
+        reply instanceof Reply.DeleteObject.NotFound
+            && RequestedVersion.isMalformed(
+                request.bucket(), entry.command().orElseThrow().version());
+    return isMalformed ? Optional.of(S3Error.NO_SUCH_VERSION.exception()) : errorOf(reply);
   }
 
   static Optional<S3Exception> errorOf(Reply.DeleteObject reply) {
@@ -148,6 +157,7 @@ record DeleteObjects(Backend backend) implements Operation {
       if (version.isPresent() && !(precondition instanceof Precondition.None)) {
         throw S3Error.NOT_IMPLEMENTED.because("A condition cannot be combined with a version id.");
       }
+      backend.authorizer().authorizeCondition(request, access, precondition);
       return new Entry(
           key,
           version,

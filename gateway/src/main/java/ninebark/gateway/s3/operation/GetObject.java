@@ -15,9 +15,11 @@ import ninebark.gateway.s3.backend.ContentReader;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.origin.ObjectFetcher;
 import ninebark.gateway.s3.parameter.LifecycleHeaders;
+import ninebark.gateway.s3.parameter.ListedMetadata;
 import ninebark.gateway.s3.parameter.NumberParameter;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectHeaders;
+import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.Checksum;
@@ -66,6 +68,8 @@ record GetObject(Backend backend, Optional<ObjectFetcher> fetcher, boolean inclu
     if (request.query().has("partNumber") && info.partCount() > 0) {
       response.add("x-amz-mp-parts-count", Integer.toString(info.partCount()));
     }
+    ListedMetadata.tagsOfRead(request, backend, info)
+        .ifPresent(tags -> response.add(ObjectTags.HEADER, tags));
     ObjectHeaders.addChecksums(response, request, range.checksums());
     ReplicationStatus.of(backend, request.bucket(), info)
         .ifPresent(status -> response.add(ReplicationStatus.HEADER, status));

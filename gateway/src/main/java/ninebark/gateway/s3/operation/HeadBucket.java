@@ -12,7 +12,6 @@ record HeadBucket() implements Operation {
   public S3Response handle(S3Request request) {
     var headers =
         Headers.builder()
-            .add("x-amz-bucket-region", request.bucket().region())
             .add("x-amz-access-point-alias", "false")
             .add("content-type", "application/xml")
             .add(ReplicaHeader.NAME, "true");

@@ -8,6 +8,7 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.parameter.ListedMetadata;
 
 /**
  * GET /bucket?events=..., by which MinIO's clients watch a bucket. With {@code after}, the events
@@ -30,6 +31,9 @@ record ListenBucketNotification(Backend backend) implements Operation {
     return new S3Response(
         200,
         Headers.builder().add("content-type", "application/x-ndjson").build(),
-        backend.watches().open(request, rule, query.first("after")));
+        backend
+            .watches()
+            .open(
+                request, rule, query.first("after"), ListedMetadata.of(request, backend)::mayShow));
   }
 }

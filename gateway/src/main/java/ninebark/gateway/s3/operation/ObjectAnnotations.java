@@ -60,7 +60,7 @@ record ObjectAnnotations(Backend backend) {
     var bucket = request.bucket();
     var name = name(request);
     var requested = RequestedVersion.of(request);
-    var precondition = precondition(request.headers());
+    var precondition = precondition(request);
     var clientDigests = ClientDigests.of(request.headers(), request.payload());
     checkLength(request.payload().length());
     // Refuses the request for a missing object before the client sends its body. The commit checks
@@ -193,7 +193,7 @@ record ObjectAnnotations(Backend backend) {
             requested.selector(),
             name(request),
             bypass,
-            precondition(request.headers()));
+            precondition(request));
     var reply = backend.submit(command);
     var headers = Headers.builder();
     if (!(reply instanceof Reply.ChangeVersion.NoSuchAnnotation)) {
@@ -228,16 +228,20 @@ record ObjectAnnotations(Backend backend) {
   }
 
   /** Returns the precondition on the object; the index evaluates it. */
-  private static Precondition precondition(Headers headers) {
-    return headers
-        .first(IF_MATCH)
-        .map(String::strip)
-        .<Precondition>map(
-            text ->
-                text.equals("*")
-                    ? new Precondition.Present()
-                    : new Precondition.Matches(Conditions.etag(text, IF_MATCH)))
-        .orElse(Precondition.NONE);
+  private Precondition precondition(S3Request request) throws IOException {
+    var precondition =
+        request
+            .headers()
+            .first(IF_MATCH)
+            .map(String::strip)
+            .<Precondition>map(
+                text ->
+                    text.equals("*")
+                        ? new Precondition.Present()
+                        : new Precondition.Matches(Conditions.etag(text, IF_MATCH)))
+            .orElse(Precondition.NONE);
+    backend.authorizer().authorizeCondition(request, precondition);
+    return precondition;
   }
 
   private static void checkLength(long length) {

@@ -71,6 +71,7 @@ record PutObject(Backend backend) implements Operation {
     var storageClass = backend.storageClasses().requested(request.headers());
     var clientDigests = ClientDigests.of(request.headers(), request.payload());
     var precondition = Conditions.writePrecondition(request.headers());
+    backend.authorizer().authorizeCondition(request, precondition);
     var tags = ObjectTags.authorized(request, backend);
     var lock = LockHeaders.of(request, backend);
     var imported = ImportHeaders.of(request, backend);

@@ -75,6 +75,7 @@ final class RenameObject implements Operation {
     // A rename must not avoid what policies say about reading, deleting and writing objects.
     var _ = source.authorized(request, backend, S3Operation.GET_OBJECT);
     var _ = source.authorized(asDeletion(request), backend, S3Operation.DELETE_OBJECT);
+    backend.authorizer().authorizeCondition(request, command.precondition());
     var token = request.headers().first(TOKEN).map(text -> ClientTokens.token(request, text));
     if (token.isPresent() && tokens.isRepeat(token.get(), command)) {
       return S3Response.ok();
@@ -83,6 +84,8 @@ final class RenameObject implements Operation {
     return switch (backend.submit(command)) {
       case Reply.RenameObject.Renamed() -> {
         token.ifPresent(each -> tokens.remember(each, command));
+        new KeyLog(backend, request, "BATCH.DELETE.OBJECT", 204)
+            .add(source.key().value(), Optional.empty(), Optional.empty());
         yield S3Response.ok();
       }
       case Reply.RenameObject.NoSuchSource() ->
@@ -166,7 +169,9 @@ final class RenameObject implements Operation {
       if (text.equals("*")) {
         preconditions.add(new Precondition.Absent());
       } else if (isSource) {
-        preconditions.add(new Precondition.Differs(Conditions.etag(text, prefix + "none-match")));
+        preconditions.add(
+            new Precondition.Differs(
+                Conditions.etag(Conditions.withoutWeakMark(text), prefix + "none-match")));
       } else {
         throw S3Error.headerNotImplemented("If-None-Match");
       }

@@ -24,7 +24,8 @@ record ServiceTarget(Backend backend, Bucket bucket) {
    * @param key begins as the real ones do
    * @throws S3Exception if these would be too long
    */
-  boolean allows(Principal.Service service, String key, S3Request cause) throws IOException {
+  boolean allows(Principal.Service service, String key, Headers headers, S3Request cause)
+      throws IOException {
     if (key.getBytes(StandardCharsets.UTF_8).length > ObjectKey.MAX_BYTES - MAX_NAME_BYTES) {
       throw S3Error.INVALID_ARGUMENT.because(
           "The prefix is too long: the names that begin with it would exceed %d bytes."
@@ -32,7 +33,7 @@ record ServiceTarget(Backend backend, Bucket bucket) {
     }
     var write =
         S3Request.ofService(
-            service, bucket, new ObjectKey(key), Headers.EMPTY, Payload.NONE, cause.now());
+            service, bucket, new ObjectKey(key), headers, Payload.NONE, cause.now());
     try {
       var _ = backend.authorizer().authorize(write, Access.toTarget(write));
       return true;

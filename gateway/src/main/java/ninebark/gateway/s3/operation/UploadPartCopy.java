@@ -29,7 +29,8 @@ record UploadPartCopy(Backend backend) implements Operation {
     int number = RequestedUpload.partNumber(request);
     var upload = RequestedUpload.find(request, backend);
     var encryption = ObjectEncryption.ofPart(request, backend, upload.headers());
-    var source = CopySource.of(request).open(request, backend);
+    var source =
+        new KeyLog(backend, request, "REST.COPY.PART_GET", 200).open(CopySource.of(request));
     var sourceEncryption = ObjectEncryption.toCopy(request, backend, source.info().headers());
     var range = range(request, source.info().length());
     if (range.length() > backend.limits().maxPutBytes()) {

@@ -2,6 +2,7 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.util.Optional;
+import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -15,6 +16,7 @@ import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.DocumentName;
 
 /** The access control lists in requests. */
 public record Acls(Backend backend) {
@@ -32,7 +34,9 @@ public record Acls(Backend backend) {
     var bucket = request.bucket();
     var ownership = backend.documents().ownership(bucket);
     var owner = owner(request, ownership);
-    if (!AccessControlList.isPresent(request.headers())) {
+    // The files of services always belong to the owner of the bucket.
+    if (!AccessControlList.isPresent(request.headers())
+        || request.principal() instanceof Principal.Service) {
       return AccessControlList.ownerOnly(owner);
     }
     var acl =
@@ -40,10 +44,24 @@ public record Acls(Backend backend) {
     if (ownership.allowsAcls()) {
       backend.authorizer().authorize(request, S3Operation.PUT_OBJECT_ACL.action());
       check(acl, bucket);
-    } else if (!acl.grants().isEmpty()) {
+      return acl;
+    }
+    if (!acl.grants().isEmpty() && !ignoresAcl(request)) {
       throw S3Error.ACCESS_CONTROL_LIST_NOT_SUPPORTED.exception();
     }
-    return acl;
+    return AccessControlList.ownerOnly(owner);
+  }
+
+  /**
+   * Returns true for {@code public-read} from an application for MinIO. MinIO ignores the header
+   * and leaves access to the bucket's policy. Such a bucket was created by a client of MinIO, or is
+   * public by its policy.
+   */
+  private boolean ignoresAcl(S3Request request) throws IOException {
+    var bucket = request.bucket();
+    return request.headers().first(AccessControlList.CANNED).equals(Optional.of("public-read"))
+        && (bucket.documents().contains(DocumentName.OF_MINIO_CLIENT)
+            || backend.documents().find(bucket, Policy.KIND).filter(Policy::isPublic).isPresent());
   }
 
   private static boolean isReplica(S3Request request) {

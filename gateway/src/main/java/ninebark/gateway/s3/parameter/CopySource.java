@@ -90,7 +90,7 @@ public record CopySource(
     return version instanceof VersionSelector.Exactly || moment.isPresent();
   }
 
-  private Optional<String> versionText() {
+  public Optional<String> versionText() {
     return switch (version) {
       case VersionSelector.Current() -> Optional.empty();
       case VersionSelector.Exactly(var id) -> Optional.of(id.text());
@@ -150,7 +150,9 @@ public record CopySource(
   public Opened open(S3Request request, Backend backend) throws IOException {
     var from = readable(request, backend);
     var object =
-        found(index(request, backend, from).query(new Query.ReadObject(from.id(), key, version)));
+        found(
+            from,
+            index(request, backend, from).query(new Query.ReadObject(from.id(), key, version)));
     return new Opened(check(request, backend, from, object.info()), object.content());
   }
 
@@ -158,7 +160,7 @@ public record CopySource(
   public Found head(S3Request request, Backend backend) throws IOException {
     var from = request.bucket();
     return new Found(
-        from, found(backend.index().query(new Query.HeadObject(from.id(), key, version))));
+        from, found(from, backend.index().query(new Query.HeadObject(from.id(), key, version))));
   }
 
   /** Does the same as {@link #open} with a source that was looked up already. */
@@ -189,7 +191,7 @@ public record CopySource(
       var _ = backend.authorizer().authorize(request, access);
     }
     backend.authorizer().authorize(request, access, from, info);
-    Conditions.checkCopySource(request.headers(), info.etag(), info.lastModified());
+    Conditions.checkCopySource(request.headers(), info.etag(), info.lastModified(), request.now());
     if (backend.storageClasses().isArchived(info, request.now())) {
       throw S3Error.OBJECT_NOT_IN_ACTIVE_TIER.exception();
     }
@@ -197,17 +199,17 @@ public record CopySource(
     return new Found(from, info);
   }
 
-  private <T> T found(Lookup<T> lookup) {
+  private <T> T found(Bucket from, Lookup<T> lookup) {
     return switch (lookup) {
       case Lookup.Hit<T>(var found) -> found;
       case Lookup.NoSuchKey<T>(), Lookup.NoSuchVersion<T>() ->
-          throw RequestedVersion.notFound(version, key);
+          throw RequestedVersion.notFound(from, version, key);
       case Lookup.DeleteMarker<T>(var _, var _) ->
           throw isVersioned()
               ? S3Error.INVALID_REQUEST.because(
                   "The source of a copy request may not specifically refer to a delete marker by"
                       + " version id.")
-              : RequestedVersion.notFound(version, key);
+              : RequestedVersion.notFound(from, version, key);
     };
   }
 }

@@ -2,10 +2,10 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
@@ -26,11 +26,32 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
   /** Names that an XML element can have. */
   private static final Pattern ELEMENT = Pattern.compile("[A-Za-z][A-Za-z0-9._-]*");
 
-  private static final Pattern WORD_START = Pattern.compile("(^|-)[a-z]");
-
   public static ListedMetadata of(S3Request request, Backend backend) {
     return new ListedMetadata(
         backend, request, request.query().first("metadata").map("true"::equals).orElse(false));
+  }
+
+  /**
+   * Returns the tags of the requested object if MinIO's clients ask for them, and may read them.
+   */
+  public static Optional<String> tagsOfRead(S3Request request, Backend backend, ObjectInfo info)
+      throws IOException {
+    var directive = request.headers().first(ObjectTags.DIRECTIVE);
+    boolean isShown =
+        directive.equals(Optional.of("ACCESS"))
+            && !info.tags().isEmpty()
+            && of(request, backend)
+                .isReadable(
+                    S3Operation.GET_OBJECT_TAGGING, request.query().first("versionId"), info);
+    return isShown ? Optional.of(ObjectTags.toHeader(info.tags())) : Optional.empty();
+  }
+
+  /** Returns true if the current object of a key has these headers, and the caller may read it. */
+  public boolean mayShow(ObjectKey key, List<Header> headers) throws IOException {
+    var info = backend.query(new Query.HeadObject(request.bucket().id(), key)).hit();
+    return info.isPresent()
+        && info.get().headers().containsAll(headers)
+        && isReadable(S3Operation.HEAD_OBJECT, Optional.empty(), info.get());
   }
 
   /** Writes metadata and tags of a version, if the client requested them. */
@@ -81,16 +102,9 @@ public record ListedMetadata(Backend backend, S3Request request, boolean isReque
     xml.open("UserMetadata");
     for (var header : headers) {
       if (ELEMENT.matcher(header.name()).matches()) {
-        xml.text(elementName(header.name()), ObjectMetadata.text(header.value()));
+        xml.text(Headers.minioName(header.name()), Headers.text(header.value()));
       }
     }
     xml.close("UserMetadata");
-  }
-
-  /** Returns a name as MinIO writes it: {@code X-Amz-Meta-Some-Name}, but {@code content-type}. */
-  private static String elementName(String name) {
-    return name.startsWith(ObjectMetadata.META)
-        ? WORD_START.matcher(name).replaceAll(start -> start.group().toUpperCase(Locale.ROOT))
-        : name;
   }
 }

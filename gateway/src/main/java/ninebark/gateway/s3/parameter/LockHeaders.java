@@ -98,17 +98,13 @@ public final class LockHeaders {
     return bypass;
   }
 
-  /** Returns true if the request asks to bypass governance retention. */
+  /**
+   * Returns true if the request asks to bypass governance retention. Programs that empty buckets
+   * always ask, so the header is ignored in a bucket without Object Lock.
+   */
   public static boolean requestsBypass(S3Request request) {
-    var value = request.headers().first(BYPASS);
-    boolean bypass = value.map(text -> text.equalsIgnoreCase("true")).orElse(false);
-    if (bypass && request.bucket().lock().isEmpty()) {
-      throw S3Error.invalidArgument(
-          "x-amz-bypass-governance-retention is only applicable to Object Lock enabled buckets.",
-          BYPASS,
-          value.get());
-    }
-    return bypass;
+    return request.bucket().lock().isPresent()
+        && request.headers().first(BYPASS).filter("true"::equalsIgnoreCase).isPresent();
   }
 
   private static Retention.Mode mode(String text) {

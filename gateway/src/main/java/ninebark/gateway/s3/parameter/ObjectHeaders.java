@@ -35,7 +35,8 @@ public final class ObjectHeaders {
 
   /** Evaluates the request's conditions; throws the error response if they do not hold. */
   public static void checkConditions(S3Request request, ObjectInfo info) {
-    switch (Conditions.evaluateRead(request.headers(), info.etag(), info.lastModified())) {
+    switch (Conditions.evaluateRead(
+        request.headers(), info.etag(), info.lastModified(), request.now())) {
       case Conditions.Decision.Proceed() -> {}
       case Conditions.Decision.Failed(var condition) -> throw S3Error.preconditionFailed(condition);
       case Conditions.Decision.NotModified() -> {
@@ -107,6 +108,13 @@ public final class ObjectHeaders {
     if (request.principal() instanceof Principal.Anonymous) {
       throw S3Error.INVALID_REQUEST.because(
           "Request specific response headers cannot be used for anonymous GET requests.");
+    }
+    for (var each : query.all()) {
+      var name = each.name();
+      if (name.startsWith(OVERRIDE) && !OVERRIDABLE.contains(name.substring(OVERRIDE.length()))) {
+        throw S3Error.invalidArgument(
+            name + " is not in the set of overridable response headers.", name, each.value());
+      }
     }
     var result = new ArrayList<Header>();
     for (var header : stored) {

@@ -1,6 +1,5 @@
 package ninebark.gateway.s3.parameter;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -14,7 +13,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.metadata.Header;
 
@@ -134,9 +132,9 @@ public final class ObjectMetadata {
       return encoding;
     }
     return List.of(encoding.split(",", -1)).stream()
-        .map(String::strip)
-        .filter(token -> !token.equalsIgnoreCase("aws-chunked") && !token.isEmpty())
-        .collect(Collectors.joining(","));
+        .filter(token -> !token.strip().equalsIgnoreCase("aws-chunked") && !token.isBlank())
+        .collect(Collectors.joining(","))
+        .strip();
   }
 
   /**
@@ -148,14 +146,8 @@ public final class ObjectMetadata {
       return value;
     }
     return "=?UTF-8?B?"
-        + Base64.getEncoder().encodeToString(text(value).getBytes(StandardCharsets.UTF_8))
+        + Base64.getEncoder().encodeToString(Headers.text(value).getBytes(StandardCharsets.UTF_8))
         + "?=";
-  }
-
-  /** Returns the text of a header value, whose chars are bytes: UTF-8, or otherwise Latin-1. */
-  static String text(String value) {
-    return PercentCoding.utf8(ByteBuffer.wrap(value.getBytes(StandardCharsets.ISO_8859_1)))
-        .orElse(value);
   }
 
   public static void addTo(Headers.Builder response, List<Header> stored) {

@@ -46,7 +46,7 @@ public final class ReplicaArchive {
     headers.add(ImportHeaders.ETAG, object.etag().value());
     for (var header : object.headers()) {
       if (!header.name().equals(ReplicationStatus.HEADER) && ObjectMetadata.canBeSent(header)) {
-        headers.add(header.name(), ObjectMetadata.text(header.value()));
+        headers.add(header.name(), Headers.text(header.value()));
       }
     }
     if (!object.tags().isEmpty()) {

@@ -1,6 +1,9 @@
 package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.zip.CRC32C;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.s3.S3Request;
@@ -12,6 +15,8 @@ import ninebark.metadata.UploadId;
 
 /** Parameters shared by the operations on one multipart upload. */
 public final class RequestedUpload {
+  private static final int RANDOM_DIGITS = 24;
+
   private RequestedUpload() {}
 
   public static UploadId id(S3Request request) {
@@ -20,6 +25,23 @@ public final class RequestedUpload {
       throw noSuchUpload(text);
     }
     return new UploadId(text);
+  }
+
+  /**
+   * Returns the id of a new upload. Its end is a checksum of its random beginning, the bucket and
+   * the key. So the id is recognized after the upload has ended, without a row in the index.
+   */
+  public static UploadId issue(S3Request request, UploadId random) {
+    var start = random.value().substring(0, RANDOM_DIGITS);
+    var text = start + request.bucket().id().value() + "/" + request.key().value();
+    var checksum = new CRC32C();
+    checksum.update(text.getBytes(StandardCharsets.UTF_8));
+    return new UploadId(start + HexFormat.of().toHexDigits((int) checksum.getValue()));
+  }
+
+  /** Returns true if an id is that of an upload to the requested key, which may have ended. */
+  public static boolean wasIssued(S3Request request, UploadId id) {
+    return issue(request, id).equals(id);
   }
 
   public static Upload find(S3Request request, Backend backend) throws IOException {

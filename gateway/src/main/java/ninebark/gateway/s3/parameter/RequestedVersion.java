@@ -2,6 +2,7 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
@@ -22,6 +23,9 @@ import ninebark.metadata.Versioning;
 
 /** The version that a request addresses, and the errors if it does not exist. */
 public record RequestedVersion(S3Request request, VersionSelector selector) {
+  /** The ids of known stores: long texts, or numbers. */
+  private static final Pattern ISSUED = Pattern.compile(".{24,}|[0-9a-f.]+");
+
   /** Returns the version named by {@code versionId}, or the current one. */
   public static RequestedVersion of(S3Request request) {
     return new RequestedVersion(
@@ -44,7 +48,7 @@ public record RequestedVersion(S3Request request, VersionSelector selector) {
     }
     return VersionId.parse(text)
         .<VersionSelector>map(VersionSelector.Exactly::new)
-        .orElseThrow(() -> S3Error.invalidArgument("Invalid version id specified", argument, text));
+        .orElseThrow(() -> malformed(argument, text));
   }
 
   /** Looks up the version, or throws the matching error. */
@@ -95,12 +99,29 @@ public record RequestedVersion(S3Request request, VersionSelector selector) {
    * NoSuchVersion, even if the key does not exist.
    */
   public S3Exception notFound() {
-    return notFound(selector, request.key());
+    return notFound(request.bucket(), selector, request.key());
   }
 
-  static S3Exception notFound(VersionSelector selector, ObjectKey key) {
+  /**
+   * Returns true if an id that was not found cannot be a version's. Copied versions keep the ids of
+   * other stores, so the parser alone cannot decide that.
+   */
+  public static boolean isMalformed(Bucket bucket, VersionSelector selector) {
+    return selector instanceof VersionSelector.Exactly(var id)
+        && !id.equals(VersionId.NULL)
+        && ((bucket.versioning() == Versioning.OFF && !bucket.hasOrigin())
+            || !ISSUED.matcher(id.text()).matches());
+  }
+
+  private static S3Exception malformed(String argument, String text) {
+    return S3Error.invalidArgument("Invalid version id specified", argument, text);
+  }
+
+  static S3Exception notFound(Bucket bucket, VersionSelector selector, ObjectKey key) {
     return switch (selector) {
       case VersionSelector.Current() -> S3Error.NO_SUCH_KEY.with("Key", key.value());
+      case VersionSelector.Exactly(var id) when isMalformed(bucket, selector) ->
+          malformed("versionId", id.text());
       case VersionSelector.Exactly(var id) ->
           S3Error.NO_SUCH_VERSION.with("Key", key.value()).with("VersionId", id.text());
     };

@@ -19,10 +19,13 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response.Body;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.ChangePosition;
 import ninebark.metadata.Command;
+import ninebark.metadata.Header;
 import ninebark.metadata.Index;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.ClientId;
@@ -100,12 +103,19 @@ public final class ChangeWatches implements AutoCloseable {
     }
   }
 
+  /** The right of a client to see the metadata of objects, which watching does not include. */
+  public interface MetadataAccess {
+    boolean mayShow(ObjectKey key, List<Header> headers) throws IOException;
+  }
+
   /**
    * Returns a body with the changes of a bucket from now on, a line for each.
    *
    * @param after the position of an earlier line, after which the changes continue
    */
-  public Body.Live open(S3Request request, Rule rule, Optional<String> after) throws IOException {
+  public Body.Live open(
+      S3Request request, Rule rule, Optional<String> after, MetadataAccess metadata)
+      throws IOException {
     var bucket = request.bucket();
     var start = after.map(Position::parse);
     if (!(index.submit(new Command.WatchChanges(bucket.id()))
@@ -121,7 +131,7 @@ public final class ChangeWatches implements AutoCloseable {
     return new Body.Live(
         out -> {
           try {
-            new Watch(watched, rule, out, ChangePosition.end(feeds))
+            new Watch(watched, rule, metadata, out, ChangePosition.end(feeds))
                 .run(feeds, start, () -> hasExpired(request));
           } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
@@ -158,13 +168,20 @@ public final class ChangeWatches implements AutoCloseable {
   private final class Watch {
     private final Bucket bucket;
     private final Rule rule;
+    private final MetadataAccess metadata;
     private final Body.LiveOutput out;
     private ChangePosition position;
     private long sentNanos = System.nanoTime();
 
-    Watch(Bucket bucket, Rule rule, Body.LiveOutput out, ChangePosition position) {
+    Watch(
+        Bucket bucket,
+        Rule rule,
+        MetadataAccess metadata,
+        Body.LiveOutput out,
+        ChangePosition position) {
       this.bucket = bucket;
       this.rule = rule;
+      this.metadata = metadata;
       this.out = out;
       this.position = position;
     }
@@ -236,9 +253,16 @@ public final class ChangeWatches implements AutoCloseable {
         }
         position = position.at(feed, change.sequence());
         if (feed.has(change.key()) && rule.selects(change)) {
-          send(EventRecord.line(bucket, rule, change, position()));
+          send(EventRecord.line(bucket, rule, visible(change), position()));
         }
       }
+    }
+
+    private Change visible(Change change) throws IOException {
+      boolean isHidden =
+          change.detail().orElse(null) instanceof Change.Detail.Described(var headers)
+              && !metadata.mayShow(change.key(), headers);
+      return isHidden ? change.withoutDetail() : change;
     }
 
     /** Reports that changes of a feed until this one are no longer kept. */

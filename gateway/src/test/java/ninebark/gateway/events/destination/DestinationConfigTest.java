@@ -68,7 +68,9 @@ class DestinationConfigTest {
   }
 
   @Test
-  void a_web_server_knows_only_the_property_for_the_number_of_records() {
+  void a_web_server_knows_only_its_own_properties() {
+    assertThatThrownBy(() -> webhook(Map.of("authorization", "bearer")))
+        .hasMessageStartingWith("secret: found none");
     assertThat(webhook(Map.of("max-records", "100")).maxRecords()).isEqualTo(100);
     assertThatThrownBy(() -> webhook(Map.of("max-records", "0")))
         .hasMessageStartingWith("properties: found");

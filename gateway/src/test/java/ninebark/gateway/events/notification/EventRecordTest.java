@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.protocol.document.NotificationDocument;
+import ninebark.gateway.protocol.document.NotificationDocument.KeyFilter;
 import ninebark.gateway.protocol.document.S3Event;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.AccountId;
@@ -17,6 +18,7 @@ import ninebark.metadata.Change.Detail;
 import ninebark.metadata.Change.Kind;
 import ninebark.metadata.Command;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Header;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Requester;
@@ -34,7 +36,8 @@ class EventRecordTest {
   private static final Instant NOW = Instant.parse(TIME);
   private static final JsonMapper JSON = new JsonMapper();
   private static final NotificationDocument.Rule RULE =
-      new NotificationDocument.Rule(HOSTILE, "arn", List.of(), Set.of(S3Event.values()), "", "");
+      new NotificationDocument.Rule(
+          HOSTILE, "arn", List.of(), Set.of(S3Event.values()), KeyFilter.ALL, KeyFilter.ALL);
 
   private final Bucket bucket =
       ((Reply.CreateBucket.Created)
@@ -121,6 +124,18 @@ class EventRecordTest {
                 .at("/replicationEventData/failureReason")
                 .asString())
         .isEqualTo(HOSTILE);
+  }
+
+  @Test
+  void metadata_has_the_form_of_minio() {
+    var headers =
+        List.of(
+            new Header("content-type", "a\"b"), new Header("x-amz-meta-my-room", "\u00c3\u00bc"));
+    var record = recordOf(Kind.PUT, new Detail.Described(headers));
+
+    assertThat(record.at("/eventVersion").asString()).isEqualTo("2.1");
+    assertThat(record.at("/s3/object/contentType").asString()).isEqualTo("a\"b");
+    assertThat(record.at("/s3/object/userMetadata/X-Amz-Meta-My-Room").asString()).isEqualTo("ü");
   }
 
   @Test

@@ -37,7 +37,7 @@ class ConditionsTest {
             add(headers, "if-none-match", noneMatch);
             addDate(headers, "if-unmodified-since", unmodified);
             addDate(headers, "if-modified-since", modified);
-            var decision = Conditions.evaluateRead(headers.build(), ETAG, MODIFIED);
+            var decision = Conditions.evaluateRead(headers.build(), ETAG, MODIFIED, Instant.MAX);
             assertThat(kind(decision))
                 .as("%s %s %s %s", match, unmodified, noneMatch, modified)
                 .isEqualTo(expected(match, unmodified, noneMatch, modified));
