@@ -400,6 +400,8 @@ class LifecycleWorkerTest {
     assertThat(keysTwoDaysLater(id)).containsExactly("failed", "pending");
     index.submit(new Command.SetReplication(id, "rules", Set.of(target), Set.of(target)));
     reportFailure(id, target, Optional.empty());
+    var former = ChangeFeed.REPLICATION + "former";
+    reportFailure(id, former, Optional.of(new Change.Detail.NotReplicated("", former, now, "why")));
     assertThat(keysTwoDaysLater(id)).as("during a resync").containsExactly("failed", "pending");
     long last = index.query(new Query.FindFeeds(id)).getFirst().last();
     index.submit(new Command.SaveReceived(0, id, Map.of(target, last), true));
