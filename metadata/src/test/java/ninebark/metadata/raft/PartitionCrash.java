@@ -320,7 +320,9 @@ record PartitionCrash(
     }
 
     private static void await(String description, Callable<Boolean> condition) throws Exception {
-      TestGroup.await(PATIENCE, description, () -> condition.call() ? true : null);
+      // Most conditions query the index.
+      TestGroup.await(
+          PATIENCE, Duration.ofMillis(200), description, () -> condition.call() ? true : null);
     }
   }
 }

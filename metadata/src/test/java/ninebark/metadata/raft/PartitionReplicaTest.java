@@ -21,6 +21,10 @@ import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.metadata.SplitLimits;
+import ninebark.metadata.partition.PartitionBalancer;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -196,6 +200,41 @@ class PartitionReplicaTest {
     servers.start("r3");
     awaitReplicas(all);
     assertThat(folderOn("r3").resolve("joined")).exists();
+  }
+
+  @Test
+  void the_monitor_names_a_partition_without_a_leader() throws Exception {
+    start(3);
+    place(Set.of("r1", "r2"));
+    awaitReplicas(Set.of("r1", "r2"));
+    servers.stop("r2");
+    var limits = IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofSeconds(3));
+    var meters = new SimpleMeterRegistry();
+    // The root partition has a leader again.
+    var _ = client.query(new Query.ReadPartitionBounds());
+    try (var index =
+            PartitionedIndex.connect(
+                servers.group, TestGroup.PLAINTEXT, limits, InstantSource.system(), meters);
+        var monitor =
+            PartitionMonitor.start(
+                index,
+                SplitLimits.DEFAULT,
+                new PartitionBalancer(
+                    index,
+                    servers.group.id(),
+                    group -> IndexMembers.connect(servers.group.of(group), TestGroup.PLAINTEXT)),
+                () -> false,
+                meters)) {
+      var down =
+          TestGroup.awaitPatiently(
+              "a partition that is down",
+              () ->
+                  monitor.newest().stream()
+                      .filter(PartitionList.Row::isDown)
+                      .findAny()
+                      .orElse(null));
+      assertThat(down.number()).isEqualTo(1);
+    }
   }
 
   @Test

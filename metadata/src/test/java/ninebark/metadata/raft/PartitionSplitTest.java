@@ -52,8 +52,9 @@ class PartitionSplitTest {
   private static final IndexLimits PATIENT =
       IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMinutes(5));
 
-  /** Crashes that run at the same time; each mostly waits for timeouts. */
-  private static final int PARALLEL_CRASHES = 4;
+  /** Crashes that run at the same time; each has up to four servers, and needs a processor. */
+  private static final int PARALLEL_CRASHES =
+      Math.clamp(Runtime.getRuntime().availableProcessors(), 1, 4);
 
   @TempDir Path folder;
 

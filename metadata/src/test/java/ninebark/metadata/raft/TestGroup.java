@@ -221,14 +221,20 @@ public final class TestGroup implements AutoCloseable {
     return await(Duration.ofMinutes(5), description, value);
   }
 
-  static <T> T await(Duration atMost, String description, Callable<T> value) throws Exception {
+  private static <T> T await(Duration atMost, String description, Callable<T> value)
+      throws Exception {
+    return await(atMost, Duration.ofMillis(10), description, value);
+  }
+
+  static <T> T await(Duration atMost, Duration interval, String description, Callable<T> value)
+      throws Exception {
     long deadline = System.nanoTime() + atMost.toNanos();
     while (System.nanoTime() - deadline < 0) {
       var found = value.call();
       if (found != null) {
         return found;
       }
-      Thread.sleep(10);
+      Thread.sleep(interval);
     }
     throw new AssertionError("missing after %s: %s".formatted(atMost, description));
   }
