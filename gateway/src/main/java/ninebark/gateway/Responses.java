@@ -22,7 +22,10 @@ import ninebark.gateway.record.AccessRecord;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.S3Response;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.Content;
+import ninebark.metadata.Query;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.Extent;
 
 /** Sends responses and errors in the form that S3's clients expect. Threads: safe. */
 record Responses(
@@ -99,11 +102,36 @@ record Responses(
             () -> head(accessRecord, response.status(), response.headers()),
             streamed.length(),
             streamed.content());
-    if (streamed.length() < LongResponses.MIN_BYTES) {
-      stream.send();
-    } else {
-      longResponses.send(stream::send);
+    try {
+      if (streamed.length() < LongResponses.MIN_BYTES) {
+        stream.send();
+      } else {
+        longResponses.send(stream::send);
+      }
+    } catch (ClientConnectionException ofClient) {
+      throw ofClient;
+    } catch (IOException failure) {
+      if (exchange.isResponded()
+          && streamed.stored().isPresent()
+          && isErased(streamed.stored().get())) {
+        // The download has outlasted its object. It ends, but the store has not failed.
+        throw S3Error.NO_SUCH_KEY.exception();
+      }
+      throw failure;
     }
+  }
+
+  /** Returns true if garbage collection has removed content. */
+  private boolean isErased(Content content) throws IOException {
+    var index = authorizer.index();
+    return switch (content) {
+      case Content.Inline _ -> false;
+      case Content.Striped(var extents) -> {
+        var stripes = extents.stream().map(Extent::stripe).distinct().toList();
+        yield index.query(new Query.FindKnownStripes(stripes)).size() < stripes.size();
+      }
+      case Content.Parts parts -> index.query(new Query.ReadParts(parts, 0, 1)).isEmpty();
+    };
   }
 
   static <R> R asClient(ClientId client, ScopedValue.CallableOp<R, IOException> work)

@@ -9,12 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import ninebark.metadata.Command;
+import ninebark.metadata.Garbage;
+import ninebark.metadata.Query;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.UnwritableException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -128,6 +133,31 @@ class StoreFailureTest {
       store.stripes.readFailure = Optional.empty();
     }
     assertThat(store.stripes.openReaders).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_download_that_outlasts_its_object_is_no_failure_of_the_store(boolean isDeleted)
+      throws IOException {
+    var own = TestStore.start();
+    try (own;
+        var client = own.sdk()) {
+      client.createBucket(request -> request.bucket("long"));
+      // More than the buffers of the connection take.
+      client.putObject(
+          request -> request.bucket("long").key("k"), RequestBody.fromBytes(new byte[40 << 20]));
+      try (var download = client.getObject(request -> request.bucket("long").key("k"))) {
+        if (isDeleted) {
+          client.deleteObject(request -> request.bucket("long").key("k"));
+          var garbage = own.index.query(new Query.ListGarbage(Long.MAX_VALUE, 100));
+          own.index.submit(new Command.RemoveGarbage(garbage.stream().map(Garbage::id).toList()));
+        }
+        own.stripes.readFailure = Optional.of(new IOException("erased"));
+
+        assertThatThrownBy(download::readAllBytes).isNotNull();
+      }
+    }
+    assertThat(own.gateway.failures().recent().isEmpty()).isEqualTo(isDeleted);
   }
 
   @Test
