@@ -1069,7 +1069,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return found;
   }
 
-  /** One partition does not know what the others have, so their sum decides. */
+  /** If the share of one partition has no room, the sum of all decides. */
   private Optional<Quota.Excess> checkQuota(Query.CheckQuota check) throws IOException {
     var found = ask(partitionOf(RowKeys.object(check.bucket(), check.key())), check);
     var bucket = found.isEmpty() ? Optional.<Bucket>empty() : current(check.bucket());

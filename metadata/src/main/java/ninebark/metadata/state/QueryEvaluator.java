@@ -203,6 +203,10 @@ public record QueryEvaluator(Rows rows) {
     }
     var bucket = found.get();
     int objects = check.part().isPresent() ? 0 : 1;
+    var batch = new Batch(new Draft(rows), 0);
+    if (batch.isPartition()) {
+      return QuotaShares.excess(batch, bucket, new Query.Count(objects, check.length()));
+    }
     var before = BucketUse.of(rows, bucket.id()).total();
     var after = new Query.Count(before.objects() + objects, before.bytes() + check.length());
     var account = Batch.accountOf(rows, bucket.owner());

@@ -56,6 +56,29 @@ final class QuotaShares {
         : Optional.of(new Reply.ShareExceeded(holder, after.minus(before)));
   }
 
+  /** Returns the quota whose share has no room for so much more. Other partitions may have it. */
+  static Optional<Quota.Excess> excess(Batch batch, Bucket bucket, Query.Count more) {
+    var account = new Quota.Holder.OfAccount(bucket.owner());
+    return excess(
+            batch, Quota.Scope.BUCKET, new Quota.Holder.OfBucket(bucket.id()), bucket.quota(), more)
+        .or(
+            () ->
+                excess(
+                    batch,
+                    Quota.Scope.ACCOUNT,
+                    account,
+                    batch.account(bucket.owner()).quota(),
+                    more));
+  }
+
+  private static Optional<Quota.Excess> excess(
+      Batch batch, Quota.Scope scope, Quota.Holder holder, Quota quota, Query.Count more) {
+    var before = batch.use(holder);
+    var after = before.plus(more);
+    return refusal(batch.rows(), holder, quota, before, after)
+        .map(_ -> new Quota.Excess(scope, quota, before, after));
+  }
+
   private static boolean isAllowed(long limit, long before, long after) {
     return after <= before || after <= limit;
   }
