@@ -90,6 +90,8 @@
     <!-- Tags of the *Test and *IT classes that run. CONTRIBUTING.md explains them; the profiles below choose others. -->
     <ninebark.units>!gate &amp; !soak</ninebark.units>
     <ninebark.integration>quick</ninebark.integration>
+    <!-- The tests that the gate runs a second time, on a cluster whose index is split. -->
+    <ninebark.split-tests>None</ninebark.split-tests>
     <ninebark.integration.forks>2</ninebark.integration.forks>
     <skipTests>false</skipTests>
     <ninebark.skip-units>${skipTests}</ninebark.skip-units>
@@ -642,6 +644,31 @@
         <ninebark.units>gate &amp; !soak</ninebark.units>
         <ninebark.integration>!quick &amp; !alone &amp; !soak</ninebark.integration>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>split-index</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>${ninebark.split-tests}</test>
+                  <groups>!soak</groups>
+                  <forkCount>2</forkCount>
+                  <reportNameSuffix>split</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <ninebark.store>split</ninebark.store>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>alone</id>

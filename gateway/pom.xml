@@ -13,6 +13,7 @@
   <properties>
     <!-- Half of the time, its tests wait for clients that are slow on purpose. -->
     <ninebark.forks>4</ninebark.forks>
+    <ninebark.split-tests>**/conformance/*Test</ninebark.split-tests>
   </properties>
 
   <dependencies>

@@ -3,39 +3,21 @@ package ninebark.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
-import ninebark.deploy.admin.cluster.FreePorts;
-import ninebark.deploy.process.BackendProcess;
-import ninebark.deploy.process.ClusterIndex;
-import ninebark.deploy.process.Store;
-import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
-import ninebark.deploy.setup.credentials.RootCredentials;
-import ninebark.deploy.setup.credentials.RootKey;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Reply;
-import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.PartitionedIndex;
-import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,51 +42,6 @@ class SplitIndexTest {
   @TempDir Path folder;
 
   private final List<String> events = new CopyOnWriteArrayList<>();
-
-  private Path config(String name, int az, List<Integer> ports, String more) throws Exception {
-    var file = folder.resolve(name + ".yaml");
-    Files.writeString(
-        file,
-        """
-        data: "%s"
-        listen: "127.0.0.1:0"
-        admin: "127.0.0.1:0"
-        metadata-cache-bytes: 16 MiB
-        cluster:
-          id: 6ba7b810-9dad-11d1-80b4-00c04fd430c8
-          node: %s
-          az: az-%d
-          credentials: "%s"
-        %s  nodes:
-            - {name: node-1, address: "127.0.0.1:%d"}
-            - {name: node-2, address: "127.0.0.1:%d"}
-          index-replicas:
-            - {name: gateway-1, address: "127.0.0.1:%d", az: az-1}
-        """
-            .formatted(
-                folder.resolve(name),
-                name,
-                az,
-                folder.resolve("credentials"),
-                more,
-                ports.get(1),
-                ports.get(2),
-                ports.get(0)));
-    return file;
-  }
-
-  private BackendProcess node(int number, List<Integer> ports) throws Exception {
-    var listen = "  listen: \"127.0.0.1:" + ports.get(number) + "\"\n";
-    return BackendProcess.start(
-        ConfigFile.read(config("node-" + number, number, ports, listen)),
-        EnumSet.of(ProcessRole.STORAGE),
-        Map.of(),
-        SplitIndexTest::fail);
-  }
-
-  private static void fail(Throwable failure) {
-    throw new IllegalStateException("a process failed", failure);
-  }
 
   /** Starts a server that receives the events of the bucket. */
   private HttpServer receiver() throws Exception {
@@ -153,26 +90,14 @@ class SplitIndexTest {
 
   @Test
   void clients_do_not_notice_that_the_index_is_split() throws Exception {
-    var ports = FreePorts.find(3);
-    var _ = RootKey.of(Map.of(), folder.resolve(RootKey.FILE), Optional.empty()).obtain(() -> {});
     var receiver = receiver();
-    var file = config("gateway-1", 1, ports, "");
-    Files.writeString(
-        file,
-        "gateway:\n  destinations: {receiver: {url: \"http://127.0.0.1:%d\"}}\n"
-            .formatted(receiver.getAddress().getPort()),
-        StandardOpenOption.APPEND);
-    var config = ConfigFile.read(file);
-    var roles = EnumSet.of(ProcessRole.GATEWAY, ProcessRole.INDEX);
-    var identity = ClusterIdentity.of(config.cluster(), roles);
-    var keys =
-        Map.of(
-            RootCredentials.ACCESS_VARIABLE, StoreProcess.ACCESS_KEY,
-            RootCredentials.SECRET_VARIABLE, StoreProcess.SECRET_KEY);
-    try (var _ = node(1, ports);
-        var _ = node(2, ports);
-        var gateway = Store.startGateway(identity, config, keys, SplitIndexTest::fail);
-        var s3 = StoreProcess.client(URI.create("http://" + HostPort.format(gateway.address())))) {
+    var config =
+        "gateway: {destinations: {receiver: {url: \"http://127.0.0.1:%d\"}}}"
+            .formatted(receiver.getAddress().getPort());
+    try (var cluster = new TestCluster(folder.resolve("gateway-1"), config, TestStore.KEYS);
+        var s3 =
+            StoreProcess.client(
+                URI.create("http://" + HostPort.format(cluster.gateway.address())))) {
       s3.createBucket(r -> r.bucket(BUCKET));
       notify(s3);
       var watch = watch();
@@ -187,8 +112,7 @@ class SplitIndexTest {
                   },
                   watch))
           .contains(line("ObjectCreated:Put", "300 KiB", "a"));
-      var replicas = ClusterIndex.of(identity, config.cluster()).orElseThrow();
-      split(replicas);
+      split(cluster);
 
       assertThat(read(s3, "a")).isEqualTo(BODY);
       assertThat(read(s3, "z")).isEqualTo(BODY);
@@ -223,11 +147,11 @@ class SplitIndexTest {
           .hasLineCount(1);
 
       // The changes of the bucket have receivers, so it keeps its partitions until it is deleted.
-      assertThat(merge(replicas)).isInstanceOf(Reply.EndPartition.Refused.class);
+      assertThat(merge(cluster)).isInstanceOf(Reply.EndPartition.Refused.class);
       s3.deleteObject(r -> r.bucket(BUCKET).key("x"));
       s3.deleteBucket(r -> r.bucket(BUCKET));
       Await.await(
-          TIMEOUT.multipliedBy(3), () -> merge(replicas) instanceof Reply.EndPartition.Ended);
+          TIMEOUT.multipliedBy(3), () -> merge(cluster) instanceof Reply.EndPartition.Ended);
       s3.createBucket(r -> r.bucket(BUCKET));
       s3.putObject(r -> r.bucket(BUCKET).key("z"), RequestBody.fromBytes(BODY));
       assertThat(read(s3, "z")).isEqualTo(BODY);
@@ -236,28 +160,15 @@ class SplitIndexTest {
     }
   }
 
-  private static PartitionedIndex connect(ClusterIndex replicas) throws Exception {
-    return PartitionedIndex.connect(
-        replicas.group(),
-        replicas.transport(),
-        IndexLimits.DEFAULT,
-        InstantSource.system(),
-        new SimpleMeterRegistry());
-  }
-
-  private static Reply merge(ClusterIndex replicas) throws Exception {
-    try (var index = connect(replicas)) {
-      return index.submit(new Command.EndPartition(PARTITION));
-    }
+  private static Reply merge(TestCluster cluster) throws Exception {
+    return cluster.index.submit(new Command.EndPartition(PARTITION));
   }
 
   /** Gives the second half of the alphabet to a new partition. */
-  private static void split(ClusterIndex replicas) throws Exception {
-    try (var index = connect(replicas)) {
-      var bucket = index.findBucket(BUCKET).orElseThrow().id();
-      var from = new KeyPosition(bucket, new ObjectKey("m"));
-      var split = new Command.SplitPartition(from, PARTITION, replicas.group().replicas());
-      assertThat(index.submit(split)).isInstanceOf(Reply.SplitPartition.Split.class);
-    }
+  private static void split(TestCluster cluster) throws Exception {
+    var bucket = cluster.index.findBucket(BUCKET).orElseThrow().id();
+    var from = new KeyPosition(bucket, new ObjectKey("m"));
+    var split = new Command.SplitPartition(from, PARTITION, cluster.replicas.group().replicas());
+    assertThat(cluster.index.submit(split)).isInstanceOf(Reply.SplitPartition.Split.class);
   }
 }

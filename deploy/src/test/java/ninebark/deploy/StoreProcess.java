@@ -41,7 +41,7 @@ import tools.jackson.databind.JsonNode;
 
 /** The packaged store in its own process, started like the launcher does. */
 public final class StoreProcess implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
   public static final String ACCESS_KEY = "TESTACCESSKEY";
   public static final String SECRET_KEY = "test-secret-key-1234567890";
 
@@ -443,7 +443,7 @@ public final class StoreProcess implements AutoCloseable {
         .build();
   }
 
-  private static S3ClientBuilder builder(URI endpoint, Duration timeout) {
+  static S3ClientBuilder builder(URI endpoint, Duration timeout) {
     return S3Client.builder()
         .endpointOverride(endpoint)
         .region(Region.US_EAST_1)

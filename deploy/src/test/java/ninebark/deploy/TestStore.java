@@ -4,10 +4,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
+import ninebark.metadata.fixture.Splitter;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -17,7 +19,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * A store in the JVM of the test, for tests that need neither a process nor its command line. It
- * starts and stops several times faster than a {@link StoreProcess}.
+ * starts and stops several times faster than a {@link StoreProcess}. With {@code
+ * -Dninebark.store=split} it is a {@link TestCluster}, whose index is split inside the buckets of
+ * its {@link #client}.
  */
 public final class TestStore implements AutoCloseable {
   static final Map<String, String> KEYS =
@@ -32,8 +36,12 @@ public final class TestStore implements AutoCloseable {
 
   private final Store store;
 
-  private TestStore(Store store) {
+  /** Empty for one server. */
+  private final Optional<TestCluster> cluster;
+
+  private TestStore(Store store, Optional<TestCluster> cluster) {
     this.store = store;
+    this.cluster = cluster;
   }
 
   /** Starts a store with the root keys of {@link StoreProcess}. */
@@ -49,21 +57,27 @@ public final class TestStore implements AutoCloseable {
    */
   public static TestStore start(Path data, String yaml, Map<String, String> environment)
       throws Exception {
+    if (Splitter.IS_REQUESTED) {
+      var cluster = new TestCluster(data, yaml, environment);
+      return new TestStore(cluster.gateway, Optional.of(cluster));
+    }
     var file = data.resolveSibling(data.getFileName() + ".yaml");
     Files.writeString(
         file, "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s".formatted(data, yaml));
     return new TestStore(
-        Store.start(
-            ConfigFile.read(file),
-            environment,
-            failure -> {
-              throw new IllegalStateException("the store failed", failure);
-            }));
+        Store.start(ConfigFile.read(file), environment, TestStore::fail), Optional.empty());
+  }
+
+  static void fail(Throwable failure) {
+    throw new IllegalStateException("the store failed", failure);
   }
 
   /** Returns an SDK client with default settings except endpoint, keys and path style. */
   public S3Client client() {
-    return StoreProcess.client(endpoint());
+    var splitting = cluster.map(TestCluster::splitting).stream().toList();
+    return StoreProcess.builder(endpoint(), StoreProcess.TIMEOUT)
+        .overrideConfiguration(more -> more.executionInterceptors(splitting))
+        .build();
   }
 
   /** Returns an SDK client with the access key of a user. */
@@ -109,6 +123,6 @@ public final class TestStore implements AutoCloseable {
 
   @Override
   public void close() {
-    store.close();
+    cluster.ifPresentOrElse(TestCluster::close, store::close);
   }
 }

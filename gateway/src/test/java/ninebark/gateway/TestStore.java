@@ -3,7 +3,9 @@ package ninebark.gateway;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.access.Account;
 import ninebark.gateway.access.Accounts;
@@ -24,6 +29,8 @@ import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.HttpServer;
+import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.http.TestCertificate;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -37,10 +44,11 @@ import ninebark.gateway.services.admin.AdminPage;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Index;
+import ninebark.metadata.fixture.SplitIndex;
+import ninebark.metadata.fixture.Splitter;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.RaftIndex;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.StripeKind;
@@ -56,7 +64,10 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.iam.IamClient;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** A gateway on a free port, with the real index in a temporary folder and stripes in memory. */
+/**
+ * A gateway on a free port, with the real index in a temporary folder and stripes in memory. With
+ * {@code -Dninebark.store=split} it serves HTTPS, and has a {@link SplitIndex}.
+ */
 public final class TestStore implements AutoCloseable {
   public static final String ACCESS_KEY = "AKIAIOSFODNN7EXAMPLE";
   public static final String SECRET_KEY = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
@@ -65,9 +76,15 @@ public final class TestStore implements AutoCloseable {
   public static final AccountId ROOT = new AccountId("a".repeat(64));
   public static final AccountId OTHER = new AccountId("b".repeat(64));
 
+  public static final boolean IS_SPLIT = Splitter.IS_REQUESTED;
+
+  /** Empty for plain HTTP. */
+  private static final Optional<ServerCertificates> CERTIFICATES =
+      IS_SPLIT ? Optional.of(trustedCertificate()) : Optional.empty();
+
   final Path folder;
   final RocksMemory memory;
-  public final RaftIndex index;
+  public final Index index;
   public final MemoryStripes stripes = new MemoryStripes(1 << 20);
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   final Gateway gateway;
@@ -75,8 +92,42 @@ public final class TestStore implements AutoCloseable {
   private TestStore(int port, UnaryOperator<GatewayConfig> change) throws IOException {
     this.folder = Files.createTempDirectory("ninebark-gateway");
     this.memory = new RocksMemory(32 << 20, 32 << 20);
-    this.index = StandaloneIndex.open(folder, IndexLimits.DEFAULT, memory, registry);
+    this.index =
+        IS_SPLIT
+            ? new SplitIndex(folder, memory)
+            : StandaloneIndex.open(folder, IndexLimits.DEFAULT, memory, registry);
     this.gateway = gateway(port, change.apply(GatewayConfig.DEFAULT), index, registry);
+  }
+
+  /** Creates a certificate, which all clients of this JVM trust from now on. */
+  private static ServerCertificates trustedCertificate() {
+    try {
+      var folder = Files.createTempDirectory(Path.of("target"), "certificate");
+      var files = TestCertificate.create(folder, "localhost");
+      System.setProperty("javax.net.ssl.trustStore", folder.resolve("localhost.p12").toString());
+      System.setProperty("javax.net.ssl.trustStorePassword", "password");
+      return ServerCertificates.open(List.of(files));
+    } catch (Exception failed) {
+      throw new IllegalStateException(failed);
+    }
+  }
+
+  /** Gives the URLs of plain HTTP in a text the scheme of the listeners. */
+  public static String withScheme(String text) {
+    return text.replace("http://", IS_SPLIT ? "https://" : "http://");
+  }
+
+  /** Connects to a listener of any store, with TLS if it needs that. */
+  public static Socket connect(int port) throws IOException {
+    var sockets = IS_SPLIT ? SSLSocketFactory.getDefault() : SocketFactory.getDefault();
+    var socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port);
+    if (socket instanceof SSLSocket secure) {
+      // Only this version resumes a session without a key exchange. SDKs use the newest one.
+      secure.setEnabledProtocols(new String[] {"TLSv1.2"});
+    }
+    // Otherwise the first record after a handshake waits for a delayed acknowledgement.
+    socket.setTcpNoDelay(true);
+    return socket;
   }
 
   public Identities identities() {
@@ -129,7 +180,7 @@ public final class TestStore implements AutoCloseable {
     var rootKeys = RootKeys.of(new byte[RootKeys.KEY_BYTES]);
     return Gateway.start(
         InetSocketAddress.createUnresolved("127.0.0.1", port),
-        Optional.empty(),
+        CERTIFICATES,
         config,
         accounts(),
         new SecretBox(rootKeys),
@@ -198,7 +249,7 @@ public final class TestStore implements AutoCloseable {
   }
 
   public URI endpoint() {
-    return URI.create("http://127.0.0.1:" + port());
+    return URI.create(withScheme("http://127.0.0.1:" + port()));
   }
 
   public int port() {
@@ -246,11 +297,11 @@ public final class TestStore implements AutoCloseable {
   public void close() {
     gateway.close(Duration.ofSeconds(5));
     try (var paths = Files.walk(folder)) {
-      index.close();
+      ((AutoCloseable) index).close();
       memory.close();
       paths.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+    } catch (Exception failed) {
+      throw new IllegalStateException(failed);
     }
   }
 

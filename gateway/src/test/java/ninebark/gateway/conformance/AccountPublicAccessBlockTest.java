@@ -89,7 +89,10 @@ class AccountPublicAccessBlockTest {
     var second = store.secondGateway(store.index);
     try (var client = HttpClient.newHttpClient()) {
       var port = second.address().getPort();
-      var read = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/seen/a")).build();
+      var read =
+          HttpRequest.newBuilder(
+                  URI.create(TestStore.withScheme("http://127.0.0.1:") + port + "/seen/a"))
+              .build();
       assertThat(client.send(read, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
       assertThat(put("IgnorePublicAcls")).isEqualTo(200);
       assertThat(client.send(read, BodyHandlers.discarding()).statusCode()).isEqualTo(403);

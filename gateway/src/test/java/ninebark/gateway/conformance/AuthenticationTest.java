@@ -212,6 +212,7 @@ class AuthenticationTest {
    * HTTPS, the request is refused after its signature was accepted.
    */
   @Test
+  @OneServerOnly("it needs plain HTTP")
   void a_presigned_url_leaves_the_customers_key_to_the_client() {
     var sse = "x-amz-server-side-encryption-customer-";
     var signed =

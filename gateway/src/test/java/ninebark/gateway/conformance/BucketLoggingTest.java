@@ -111,7 +111,9 @@ class BucketLoggingTest {
                 + TestStore.ROOT.value()
                 + " [0-9A-F]{16} REST\\.PUT\\.OBJECT a%20b \"PUT /watched/a%20b HTTP/1\\.1\" 200 -"
                 + " - 5 \\d+ \\d+ \"-\" \"my %22agent%22\" - \\S{24} SigV4 - AuthHeader"
-                + " localhost - - -");
+                + " localhost "
+                + (TestStore.IS_SPLIT ? "TLSv1.2" : "-")
+                + " - -");
     root.get("/watched/a%20b", "range: bytes=1-2");
     assertThat(lineOf("GET.OBJECT")).contains("\" 206 - 2 5 ");
     SignedHttp.anonymous(store).get("/watched/secret?X-Amz-Security-Token=stolen");

@@ -459,6 +459,7 @@ class BucketPolicyTest {
   }
 
   @Test
+  @OneServerOnly("it needs plain HTTP")
   void a_policy_can_require_tls_that_no_header_replaces() {
     set(when("{'Bool':{'aws:SecureTransport':'true'}}", READ_OPEN));
     for (var header :

@@ -224,7 +224,9 @@ class BucketReplicationTest {
             () -> http.put(TARGET, rules(arn, "")));
 
     assertThat(response.status()).isEqualTo(200);
-    assertThat(store.index.query(new Query.ListChanges(0, bucket("copied").id(), 0, 10)))
+    var id = bucket("copied").id();
+    var feed = store.index.query(new Query.FindFeed(id, new ObjectKey("in/key"))).orElseThrow();
+    assertThat(store.index.query(new Query.ListChanges(feed.partition(), id, 0, 10)))
         .map(change -> change.requester().map(Requester::isReplication))
         .containsExactly(Optional.of(true));
   }

@@ -479,6 +479,7 @@ class CopyObjectTest {
   }
 
   @Test
+  @OneServerOnly("a copy to another partition has stripes of its own")
   void copies_share_data_which_survives_deletion_of_the_source() {
     var bytes = TestBuckets.random(300_000, 2);
     putBytes("/copies/shared", bytes);
@@ -494,6 +495,7 @@ class CopyObjectTest {
   }
 
   @Test
+  @OneServerOnly("a copy to another partition has stripes of its own")
   void copies_of_multipart_objects_share_data() {
     putParts("/copies/parts", 1000);
     int before = store.stripes.count();

@@ -86,7 +86,9 @@ class ListenBucketNotificationTest {
                 Sha256.hex(new byte[0]),
                 Instant.now())
             .headers();
-    var request = HttpRequest.newBuilder(URI.create("http://" + host + path + "?" + query));
+    var request =
+        HttpRequest.newBuilder(
+            URI.create(TestStore.withScheme("http://") + host + path + "?" + query));
     for (int i = 0; i < signed.count(); i++) {
       if (!signed.name(i).equals("host")) {
         request.header(signed.name(i), signed.value(i));

@@ -104,7 +104,7 @@ class MultipartTest {
     var upload = create(target, header);
     var part = part(target, upload, 1, REST, header).header("etag");
     assertThat(complete(target, upload, List.of(line(1, part)), header).element("Location"))
-        .isEqualTo(url + "a%20folder/%C3%B6%2B1");
+        .isEqualTo(TestStore.withScheme(url) + "a%20folder/%C3%B6%2B1");
   }
 
   @Test

@@ -3,8 +3,6 @@ package ninebark.gateway.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -66,7 +64,8 @@ class PostObjectTest {
         post(form().allowed("key", "plain").signed(BUCKET).file("a.txt", "the file's text"));
     assertThat(response.status()).isEqualTo(204);
     assertThat(response.bytes()).isEmpty();
-    assertThat(response.header("location")).isEqualTo("http://localhost/forms/plain");
+    assertThat(response.header("location"))
+        .isEqualTo(TestStore.withScheme("http://localhost/forms/plain"));
     assertThat(text("plain")).isEqualTo("the file's text");
     assertThat(root.head("/forms/plain").header("etag")).isEqualTo(response.header("etag"));
     assertThat(root.head("/forms/plain").header("content-type")).isEqualTo("binary/octet-stream");
@@ -97,7 +96,8 @@ class PostObjectTest {
             .file("a", "x")
             .post(store, "/", "host: forms.s3.localhost");
     assertThat(response.status()).isEqualTo(204);
-    assertThat(response.header("location")).isEqualTo("http://forms.s3.localhost/by%20host");
+    assertThat(response.header("location"))
+        .isEqualTo(TestStore.withScheme("http://forms.s3.localhost/by%20host"));
     assertThat(text("by%20host")).isEqualTo("x");
   }
 
@@ -266,7 +266,8 @@ class PostObjectTest {
     assertThat(response.status()).isEqualTo(201);
     assertThat(response.header("content-type")).isEqualTo("application/xml");
     var xml = response.xml().expect("PostResponse");
-    assertThat(xml.required("Location")).isEqualTo("http://localhost/forms/a%20b%26c");
+    assertThat(xml.required("Location"))
+        .isEqualTo(TestStore.withScheme("http://localhost/forms/a%20b%26c"));
     assertThat(xml.required("Bucket")).isEqualTo("forms");
     assertThat(xml.required("Key")).isEqualTo("a b&c");
     assertThat(xml.required("ETag")).isEqualTo(response.header("etag"));
@@ -644,7 +645,13 @@ class PostObjectTest {
       assertThat(response.outcome()).isEqualTo("400 MalformedPOSTRequest");
       assertAbsent("cut");
     }
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), store.port())) {
+  }
+
+  @Test
+  @OneServerOnly("TLS 1.2 cannot close one direction of a connection")
+  void a_form_whose_connection_ends_stores_nothing() throws Exception {
+    var bytes = form().allowed("key", "cut").signed(BUCKET).file("a", "x".repeat(100_000)).bytes();
+    try (var socket = TestStore.connect(store.port())) {
       OutputStream out = socket.getOutputStream();
       out.write(
           ("POST /forms HTTP/1.1\r\nhost: localhost\r\n"

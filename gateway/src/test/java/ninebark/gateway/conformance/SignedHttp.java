@@ -4,8 +4,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
@@ -127,7 +125,7 @@ public final class SignedHttp {
    * @param headers lines like {@code x-amz-acl: private}; {@code host} is added if it is missing
    */
   public Response send(String method, String target, byte[] body, String... headers) {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+    try (var socket = TestStore.connect(port)) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       var out = socket.getOutputStream();
       out.write(head(method, target, body, headers).getBytes(StandardCharsets.ISO_8859_1));
@@ -143,7 +141,7 @@ public final class SignedHttp {
   public Response putSlowly(String target, String body, String header, Runnable meanwhile)
       throws IOException {
     var bytes = body.getBytes(StandardCharsets.UTF_8);
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+    try (var socket = TestStore.connect(port)) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       var head = head("PUT", target, bytes, header, "expect: 100-continue");
       socket.getOutputStream().write(head.getBytes(StandardCharsets.ISO_8859_1));

@@ -402,7 +402,8 @@ class WebsiteTest {
     configure("<RedirectAllRequestsTo><HostName>example.com</HostName></RedirectAllRequestsTo>");
     var response = get("/docs/a%20b?q=1");
     assertThat(response.status()).isEqualTo(301);
-    assertThat(response.header("location")).isEqualTo("http://example.com/docs/a%20b?q=1");
+    assertThat(response.header("location"))
+        .isEqualTo(TestStore.withScheme("http://example.com/docs/a%20b?q=1"));
     configure(
         "<RedirectAllRequestsTo><HostName>example.com</HostName><Protocol>https</Protocol>"
             + "</RedirectAllRequestsTo>");
@@ -469,7 +470,8 @@ class WebsiteTest {
                     + "</Redirect>"));
     var response = get(path);
     var location = response.header("location");
-    assertThat(response.status() + (location.isEmpty() ? "" : " " + location)).isEqualTo(expected);
+    assertThat(response.status() + (location.isEmpty() ? "" : " " + location))
+        .isEqualTo(TestStore.withScheme(expected));
   }
 
   @Test
@@ -480,9 +482,11 @@ class WebsiteTest {
                 when("docs/private/", "") + "<Redirect><HostName>one</HostName></Redirect>",
                 when("docs/", "") + "<Redirect><HostName>two</HostName></Redirect>",
                 "<Redirect><HostName>three</HostName></Redirect>"));
-    assertThat(get("/docs/private/x").header("location")).isEqualTo("http://one/docs/private/x");
-    assertThat(get("/docs/x").header("location")).isEqualTo("http://two/docs/x");
-    assertThat(get("/").header("location")).isEqualTo("http://three/");
+    assertThat(get("/docs/private/x").header("location"))
+        .isEqualTo(TestStore.withScheme("http://one/docs/private/x"));
+    assertThat(get("/docs/x").header("location"))
+        .isEqualTo(TestStore.withScheme("http://two/docs/x"));
+    assertThat(get("/").header("location")).isEqualTo(TestStore.withScheme("http://three/"));
   }
 
   @Test

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * Ports for the replicas of one test. A replica that is stopped needs its port again, so the first
  * port of the block stays bound: other tests then take other blocks.
  */
-final class PortBlock implements AutoCloseable {
+public final class PortBlock implements AutoCloseable {
   private static final int SIZE = 1 + IndexGroup.MAX_REPLICAS;
   private static final int FIRST_PORT = 10_000;
 
@@ -28,7 +28,7 @@ final class PortBlock implements AutoCloseable {
     this.first = first;
   }
 
-  static PortBlock reserve() throws IOException {
+  public static PortBlock reserve() throws IOException {
     for (int attempt = 1; ; attempt++) {
       int start = ThreadLocalRandom.current().nextInt(FIRST_PORT, END_OF_PORTS - SIZE);
       start -= start % SIZE;
@@ -51,7 +51,7 @@ final class PortBlock implements AutoCloseable {
   }
 
   /** Returns the replicas r1, r2 and so on, each with its port. */
-  List<IndexPeer> peers(int count) {
+  public List<IndexPeer> peers(int count) {
     return IntStream.rangeClosed(1, count)
         .mapToObj(i -> new IndexPeer("r" + i, "127.0.0.1", first.getLocalPort() + i, "az" + i))
         .toList();
