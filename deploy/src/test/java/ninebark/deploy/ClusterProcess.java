@@ -4,11 +4,18 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.storagenode.trust.ClusterAuthority;
+import ninebark.storagenode.trust.ProcessRole;
 
 /** Runs the packaged {@code ninebark cluster} as a user does. */
 final class ClusterProcess implements AutoCloseable {
@@ -73,6 +80,42 @@ final class ClusterProcess implements AutoCloseable {
           .sorted()
           .toList();
     }
+  }
+
+  /** Changes the configuration of a process for its next start. */
+  void configure(String member, UnaryOperator<String> change) throws IOException {
+    var file = folder(member).resolve("ninebark.yaml");
+    Files.writeString(file, change.apply(Files.readString(file)));
+  }
+
+  /** Gives processes with {@code --production} the optimizing compiler from their next start on. */
+  void optimize() throws IOException {
+    Files.writeString(
+        folder.resolve("java-options"), "-XX:TieredStopAtLevel=4\n", StandardOpenOption.APPEND);
+  }
+
+  /** Starts an empty server of the index, in the AZ of a lost one. Returns its address. */
+  String startReplacement(String lost, String name) throws IOException, InterruptedException {
+    var _ =
+        ClusterAuthority.open(folder.resolve("ca"))
+            .issue(
+                folder(name),
+                name,
+                Set.of(ProcessRole.INDEX),
+                List.of("localhost", "127.0.0.1"),
+                Duration.ofDays(1),
+                Instant.now());
+    var ports = FreePorts.find(2);
+    var address = "127.0.0.1:" + ports.getFirst();
+    Files.writeString(
+        folder(name).resolve("ninebark.yaml"),
+        Files.readString(folder(lost).resolve("ninebark.yaml"))
+            .replaceAll(lost + ", address: \"[^\"]+", name + ", address: \"" + address)
+            .replace(lost, name)
+            .replace(admin(lost), "127.0.0.1:" + ports.getLast())
+            .replace("cluster:\n", "cluster:\n  index-joins: true\n"));
+    run("start-node", name);
+    return address;
   }
 
   /** Returns the folder of a process. */
@@ -156,7 +199,7 @@ final class ClusterProcess implements AutoCloseable {
     }
   }
 
-  private AdminPages pages(String member, Duration timeout) throws IOException {
+  AdminPages pages(String member, Duration timeout) throws IOException {
     return new AdminPages(
         URI.create("http://" + admin(member)),
         timeout,

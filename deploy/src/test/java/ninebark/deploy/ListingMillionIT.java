@@ -3,20 +3,13 @@ package ninebark.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import ninebark.gateway.access.sigv4.Signer;
-import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
-import ninebark.gateway.http.message.QueryParameters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class ListingMillionIT {
   private static final int KEYS = ManyKeys.FOLDER_KEYS;
-  private static final String EMPTY_SHA256 =
-      "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
   /**
    * Virtual machines differ by more than a factor of two, so by default the rates are only printed.
@@ -52,8 +43,8 @@ class ListingMillionIT {
 
     var began = Instant.now();
     try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED);
-        var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      var list = new Pages(http, store.endpoint());
+        var http = new SignedClient(store.endpoint())) {
+      var list = new Pages(http);
       list.page("list-type=2&max-keys=1&prefix=p%2F");
       var start = Duration.between(began, Instant.now());
       var startCpu = ProcessHandle.of(store.pid()).flatMap(java -> java.info().totalCpuDuration());
@@ -94,6 +85,7 @@ class ListingMillionIT {
         assertThat(p99).describedAs("p99 of a page of 1,000, in ms").isLessThan(20);
         assertThat(keysPerSecond).isGreaterThan(200_000);
       }
+      assertThat(http.retryCount()).isZero();
       assertThat(store.stop()).isZero();
     }
   }
@@ -117,35 +109,16 @@ class ListingMillionIT {
   /** Sends signed listing requests and measures their latencies. */
   private static final class Pages {
     final List<Long> nanos = new ArrayList<>();
-    private final HttpClient http;
-    private final URI endpoint;
-    private final Signer signer =
-        new Signer(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, "us-east-1");
+    private final SignedClient client;
 
-    Pages(HttpClient http, URI endpoint) {
-      this.http = http;
-      this.endpoint = endpoint;
+    Pages(SignedClient client) {
+      this.client = client;
     }
 
     String page(String query) throws IOException, InterruptedException {
-      var signed =
-          signer.sign(
-              "GET",
-              "/million",
-              QueryParameters.parse(query, 10).orElseThrow(),
-              Headers.builder().add("host", endpoint.getAuthority()).build(),
-              EMPTY_SHA256,
-              Instant.now());
-      var request = HttpRequest.newBuilder(URI.create(endpoint + "/million?" + query));
-      for (int i = 0; i < signed.headers().count(); i++) {
-        if (!signed.headers().name(i).equals("host")) {
-          request.header(signed.headers().name(i), signed.headers().value(i));
-        }
-      }
       long began = System.nanoTime();
-      var answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      var answer = client.send("GET", "/million", query, new byte[0]);
       nanos.add(System.nanoTime() - began);
-      assertThat(answer.statusCode()).describedAs(answer.body()).isEqualTo(200);
       return answer.body();
     }
   }
