@@ -41,6 +41,9 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
   private final BackgroundLoop loop;
   private volatile List<PartitionList.Row> newest = List.of();
 
+  /** The last measurement in which no partition was down. */
+  private List<PartitionList.Row> measured = List.of();
+
   /** The splitter counts measurements, so it gets one in each {@link #INTERVAL}. */
   private Deadline nextSplit = Deadline.after(Duration.ZERO);
 
@@ -83,10 +86,11 @@ public final class PartitionMonitor implements Worker.Owner, AutoCloseable {
 
   private Duration refresh() throws IOException {
     try {
-      newest = PartitionList.read(index, limits).partitions();
+      measured = PartitionList.read(index, limits).partitions();
+      newest = measured;
     } catch (PartitionDownException down) {
       LOG.warn("index: {}", down.getMessage());
-      newest = PartitionList.withDown(newest, down.partition(), limits);
+      newest = PartitionList.withDown(measured, down.partition(), limits);
       return SHORT_INTERVAL;
     }
     Map<Tags, Double> sizes = new HashMap<>();
