@@ -15,6 +15,7 @@ import java.util.Scanner;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -188,7 +189,7 @@ class AbuseIT {
   private Measurement measure(Duration length) throws Exception {
     long before = served.get();
     long start = System.nanoTime();
-    Thread.sleep(length);
+    Pace.pause(length);
     return new Measurement(
         (served.get() - before) * 1e9 / (System.nanoTime() - start),
         Files.exists(opened()) ? Files.size(opened()) : 0);
@@ -227,11 +228,7 @@ class AbuseIT {
       failures.add(failed.toString());
     }
     longestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
-    try {
-      Thread.sleep(PAUSE);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
+    Pace.pause(PAUSE);
   }
 
   /**

@@ -1,9 +1,10 @@
 package ninebark.deploy;
 
 import java.time.Duration;
+import ninebark.storagenode.fixture.Waiting;
 import software.amazon.awssdk.core.exception.SdkException;
 
-/** Waits for asynchronous changes. */
+/** {@link Waiting} for conditions that ask a store, which may be unavailable meanwhile. */
 final class Await {
   private Await() {}
 
@@ -20,13 +21,7 @@ final class Await {
    * @throws AssertionError on a timeout
    */
   static void await(Duration timeout, Condition condition) throws Exception {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    while (!holds(condition)) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("condition not met within " + timeout);
-      }
-      Thread.sleep(50);
-    }
+    Waiting.await(timeout, () -> holds(condition));
   }
 
   private static boolean holds(Condition condition) throws Exception {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -145,19 +146,17 @@ class BoundedMemoryIT {
   private void observe(long pid) {
     var status = Path.of("/proc/" + pid + "/status");
     try {
-      while (true) {
+      while (!Thread.currentThread().isInterrupted()) {
         for (var line : Files.readAllLines(status)) {
           if (line.startsWith("RssAnon:")) {
             long bytes = Long.parseLong(line.replaceAll("\\D", "")) << 10;
             peakBytes.accumulateAndGet(bytes, Math::max);
           }
         }
-        Thread.sleep(20);
+        Pace.pause(Duration.ofMillis(20));
       }
     } catch (IOException ended) {
       // The process is gone.
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
+import ninebark.storagenode.fixture.Waiting;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -60,12 +62,11 @@ final class BrowserPage implements AutoCloseable {
   private BrowserPage(Chromium browser, Path profile) throws Exception {
     this.browser = browser;
     var port = profile.resolve("DevToolsActivePort");
-    long end = System.nanoTime() + TIMEOUT.toNanos();
-    while (!Files.exists(port) || Files.readAllLines(port).size() < 2) {
-      if (System.nanoTime() > end || !browser.isAlive()) {
-        throw new IOException("the browser did not start:\n" + browser.log());
-      }
-      Thread.sleep(20);
+    Waiting.Condition<IOException> listens =
+        () -> Files.exists(port) && Files.readAllLines(port).size() >= 2;
+    if (!Waiting.holdsWithin(TIMEOUT, () -> listens.holds() || !browser.isAlive())
+        || !listens.holds()) {
+      throw new IOException("the browser did not start:\n" + browser.log());
     }
     socket =
         http.newWebSocketBuilder()
@@ -74,18 +75,22 @@ final class BrowserPage implements AutoCloseable {
   }
 
   private URI pageAddress(String port) throws Exception {
-    while (true) {
-      var list =
-          http.send(
-              HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/json/list")).build(),
-              HttpResponse.BodyHandlers.ofString());
-      for (var target : JsonMapper.shared().readTree(list.body())) {
-        if (target.get("type").stringValue().equals("page")) {
-          return URI.create(target.get("webSocketDebuggerUrl").stringValue());
-        }
-      }
-      Thread.sleep(20);
-    }
+    return Waiting.awaitValue(
+        TIMEOUT,
+        () -> "a page in the browser",
+        () -> {
+          var list =
+              http.send(
+                  HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/json/list"))
+                      .build(),
+                  HttpResponse.BodyHandlers.ofString());
+          for (var target : JsonMapper.shared().readTree(list.body())) {
+            if (target.get("type").stringValue().equals("page")) {
+              return Optional.of(URI.create(target.get("webSocketDebuggerUrl").stringValue()));
+            }
+          }
+          return Optional.empty();
+        });
   }
 
   /** Opens a browser with an empty profile. */

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ProcessRole;
 
@@ -127,25 +128,27 @@ final class ClusterProcess implements AutoCloseable {
    * Waits for a replica that considers itself the leader, and returns its name. A replica that was
    * paused may be wrong.
    */
-  String leader() throws IOException, InterruptedException {
+  String leader() throws Exception {
     return leader("index-", "ninebark_index_leader");
   }
 
   /** Waits for a gateway that does the background work, and returns its name. */
-  String backgroundLeader() throws IOException, InterruptedException {
+  String backgroundLeader() throws Exception {
     return leader("gateway-", "ninebark_background_leader");
   }
 
-  private String leader(String kind, String metric) throws IOException, InterruptedException {
-    for (long end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() - end < 0; ) {
-      for (var member : members(kind)) {
-        if (metric(member, metric) > 0) {
-          return member;
-        }
-      }
-      Thread.sleep(50);
-    }
-    throw new AssertionError("no process " + kind + " became the leader within " + TIMEOUT);
+  private String leader(String kind, String metric) throws Exception {
+    return Waiting.awaitValue(
+        TIMEOUT,
+        () -> "a leader among the processes " + kind,
+        () -> {
+          for (var member : members(kind)) {
+            if (metric(member, metric) > 0) {
+              return Optional.of(member);
+            }
+          }
+          return Optional.empty();
+        });
   }
 
   /** Returns the number of stripes that wait for repair, as reported by the gateways. */

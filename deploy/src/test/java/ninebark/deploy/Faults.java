@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.storagenode.fixture.Pace;
 
 /** Faults of a cluster, each with a name, an injection and a way to heal it. */
 final class Faults {
@@ -147,9 +148,9 @@ final class Faults {
           try {
             while (!stopped.get()) {
               cluster.signal(node, "STOP");
-              Thread.sleep(290);
+              Pace.pause(Duration.ofMillis(290));
               cluster.signal(node, "CONT");
-              Thread.sleep(10);
+              Pace.pause(Duration.ofMillis(10));
             }
           } catch (IOException | InterruptedException ended) {
             throw new IllegalStateException(ended);

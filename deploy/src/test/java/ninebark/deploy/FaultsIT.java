@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -107,13 +108,11 @@ class FaultsIT {
    * repairs belong to aborted writes, and garbage collection removes them after the GC watermark.
    */
   private void awaitRepairs() throws Exception {
-    double waiting = cluster.incompleteStripes();
-    for (long since = System.nanoTime();
-        waiting > 0 && System.nanoTime() - since < CALM.toNanos(); ) {
-      Thread.sleep(500);
-      double now = cluster.incompleteStripes();
-      since = now == waiting ? since : System.nanoTime();
-      waiting = now;
+    boolean isRepairing = true;
+    while (isRepairing) {
+      double before = cluster.incompleteStripes();
+      isRepairing =
+          before > 0 && Waiting.holdsWithin(CALM, () -> cluster.incompleteStripes() != before);
     }
   }
 

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -91,7 +91,7 @@ class GrowingServerIT {
                     () -> {
                       while (!stop.get()) {
                         put(s3);
-                        LockSupport.parkNanos(PACE.toNanos());
+                        Pace.pause(PACE);
                       }
                     });
         for (var drive : drives.subList(first, count)) {

@@ -13,6 +13,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -128,12 +130,10 @@ class KillNineIT {
               }
             });
       }
-      for (var end = Instant.now().plus(TIMEOUT);
-          count.get() < enough && Instant.now().isBefore(end); ) {
-        Thread.sleep(1);
-      }
+      // The caller checks the count. The store is killed in any case, which ends the writers.
+      var _ = Waiting.holdsWithin(TIMEOUT, () -> count.get() >= enough);
       // The time of the kill is the injected fault, not a wait for a condition.
-      Thread.sleep(millis);
+      Pace.pause(Duration.ofMillis(millis));
       store.kill();
       dead.set(true);
     }

@@ -12,10 +12,10 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
@@ -197,7 +197,7 @@ class LostIndexIT {
         acknowledged.add(number);
       } catch (SdkException unavailable) {
         // The server is stopped or starts again.
-        LockSupport.parkNanos(PAUSE.toNanos());
+        Pace.pause(PAUSE);
       }
     }
   }

@@ -11,8 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import ninebark.storagenode.fixture.Waiting;
 
 /**
  * The table of all metrics in {@code METRICS-LIST.md}. It is compared with the metrics of a
@@ -50,12 +52,15 @@ final class MetricsPage {
       throws Exception {
     var page = Files.readString(FILE);
     var documented = rows(page);
-    long deadline = System.nanoTime() + timeout.toNanos();
-    var exported = exported(metrics.call(), documented);
-    while (!documented.equals(exported) && System.nanoTime() - deadline < 0) {
-      Thread.sleep(500);
-      exported = exported(metrics.call(), documented);
-    }
+    var last = new AtomicReference<Map<String, String>>();
+    var _ =
+        Waiting.holdsWithin(
+            timeout,
+            () -> {
+              last.set(exported(metrics.call(), documented));
+              return documented.equals(last.get());
+            });
+    var exported = last.get();
     if (System.getProperty("ninebark.metrics", "").equals("write")) {
       int begin = page.indexOf(BEGIN) + BEGIN.length();
       int end = page.indexOf("\n\n", begin - 1);

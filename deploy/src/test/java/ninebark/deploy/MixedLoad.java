@@ -13,9 +13,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import ninebark.metadata.fixture.KeyHistory;
 import ninebark.metadata.fixture.KeyHistory.Step;
+import ninebark.storagenode.fixture.Pace;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -104,9 +104,9 @@ final class MixedLoad implements AutoCloseable {
     try {
       while (!stopped) {
         work.run();
-        Thread.sleep(PACE);
+        Pace.pause(PACE);
       }
-    } catch (InterruptedException | RuntimeException | Error broken) {
+    } catch (RuntimeException | Error broken) {
       errors.add("client failed: " + broken);
     }
   }
@@ -212,7 +212,7 @@ final class MixedLoad implements AutoCloseable {
       }
     } catch (SdkException unknownOutcome) {
       history.unacknowledged(step, called);
-      LockSupport.parkNanos(BACK_OFF.toNanos());
+      Pace.pause(BACK_OFF);
     }
     unacknowledged.incrementAndGet();
     return false;

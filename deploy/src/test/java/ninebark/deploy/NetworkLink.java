@@ -9,6 +9,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import ninebark.storagenode.fixture.Pace;
 
 /** Passes connections on to a server until it is cut. Threads: safe. */
 final class NetworkLink implements AutoCloseable {
@@ -49,12 +50,8 @@ final class NetworkLink implements AutoCloseable {
   }
 
   private void passLate(Socket from, Socket to) {
-    try {
-      Thread.sleep(delay);
-      pass(from, to);
-    } catch (InterruptedException closed) {
-      Thread.currentThread().interrupt();
-    }
+    Pace.pause(delay);
+    pass(from, to);
   }
 
   private static void pass(Socket from, Socket to) {

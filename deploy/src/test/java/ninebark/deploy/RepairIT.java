@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,7 +96,7 @@ class RepairIT {
         var body = s3.getObjectAsBytes(r -> r.bucket("kept").key("small-" + which)).asByteArray();
         millis.add((System.nanoTime() - began) / 1e6);
         assertThat(body).hasSize(SMALL);
-        LockSupport.parkNanos(PACE.toNanos());
+        Pace.pause(PACE);
       }
     }
 
@@ -271,7 +271,7 @@ class RepairIT {
           var now = repair(store);
           samples.add(new Sample(System.nanoTime(), now.get("writtenBytes").asDouble()));
           // Polls rarely, because that affects the measurement.
-          Thread.sleep(POLL_INTERVAL);
+          Pace.pause(POLL_INTERVAL);
           return now.get("waitingByRemainingRedundancy").isEmpty();
         });
     long end = System.nanoTime();

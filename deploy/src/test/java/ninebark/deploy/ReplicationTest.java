@@ -20,9 +20,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.gateway.client.ClientKey;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -157,14 +159,16 @@ class ReplicationTest {
     assertThat(versions(there)).hasSize(2);
     replicate(second, "start", "--to", toFirst.address().toString(), "--buckets", "pho*");
 
+    var written = new AtomicInteger();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var s3 : List.of(here, there)) {
-        threads.submit(() -> write(s3, s3 == here ? 1 : 2));
+        threads.submit(() -> write(s3, s3 == here ? 1 : 2, written));
       }
-      Thread.sleep(500);
+      // The sites are separated during the second and third quarter of the 400 changes.
+      Await.await(TIMEOUT, () -> written.get() >= 100);
       toFirst.cut();
       toSecond.cut();
-      Thread.sleep(1_000);
+      Await.await(TIMEOUT, () -> written.get() >= 300);
       toFirst.repair();
       toSecond.repair();
     }
@@ -175,7 +179,7 @@ class ReplicationTest {
         .contains(BUCKET, "127.0.0.1-", " ok", "Not copied: later.");
   }
 
-  private static void write(S3Client s3, long seed) {
+  private static void write(S3Client s3, long seed, AtomicInteger written) {
     var random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       var key = "key-" + random.nextInt(10);
@@ -184,6 +188,7 @@ class ReplicationTest {
       } else {
         put(s3, key, seed + "-" + i);
       }
+      written.incrementAndGet();
     }
   }
 
@@ -713,7 +718,7 @@ class ReplicationTest {
         TIMEOUT, () -> replicate(second, "status").contains("Copies from 127.0.0.1: all changes"));
     toSecond.cut();
     setTag(here, "old", "1");
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     setTag(there, "new", "2");
     Await.await(TIMEOUT, () -> replicate(first, "status").matches("(?s).*photos +\\S+ +1 .*"));
     toSecond.repair();
@@ -762,9 +767,9 @@ class ReplicationTest {
     put(here, "key", "good");
     replicate(first, "start", "--to", toSecond.address().toString());
     awaitEqual();
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     var moment = Instant.now().toString();
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     put(there, "key", "bad");
     var data = folder.resolve("second").toString();
     String[] restore = {"restore", "s3://" + BUCKET, "--at", moment, "--yes", "--data", data};

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,9 +44,9 @@ class RestoreCommandTest {
       createVersioned(s3);
       var keys = IntStream.range(0, count).mapToObj(number -> "ü +%" + number).toList();
       put(s3, "ü +%999", "good");
-      Thread.sleep(5);
+      Waiting.awaitNextMillisecond();
       var moment = Instant.now().toString();
-      Thread.sleep(5);
+      Waiting.awaitNextMillisecond();
       for (int first = 0; first < count; first += 650) {
         var some =
             keys.subList(first, first + 650).stream()
@@ -77,9 +78,9 @@ class RestoreCommandTest {
           RequestBody.fromString("good"));
       put(s3, "deleted ü+", "good, too");
       put(s3, "same", "unchanged");
-      Thread.sleep(5);
+      Waiting.awaitNextMillisecond();
       var moment = Instant.now().toString();
-      Thread.sleep(5);
+      Waiting.awaitNextMillisecond();
       put(s3, "changed", "encrypted");
       put(s3, "RANSOM", "pay");
       s3.deleteObject(r -> r.bucket("photos").key("deleted ü+"));

@@ -168,12 +168,7 @@ class ServerCommandIT {
           java.util.concurrent.CompletableFuture.runAsync(
               () -> s3.putObject(r -> r.bucket("drain").key("k"), RequestBody.fromBytes(body)));
       // The request has started when some of its data is on the disks.
-      var deadline = java.time.Instant.now().plus(TIMEOUT);
-      while (!put.isDone()
-          && store.metric("ninebark_s3_requests_active") == 0
-          && java.time.Instant.now().isBefore(deadline)) {
-        Thread.onSpinWait();
-      }
+      Await.await(TIMEOUT, () -> put.isDone() || store.metric("ninebark_s3_requests_active") > 0);
       assertThat(store.stop()).isZero();
       put.get();
     }

@@ -1,5 +1,7 @@
 package ninebark.deploy;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import ninebark.storagenode.fixture.Waiting;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The dashboards and alert rules that operators import. */
@@ -34,17 +37,7 @@ final class ShippedMonitoring {
    * @throws AssertionError with the queries that fail or are empty after the timeout
    */
   static void check(PrometheusServer prometheus, Duration timeout) throws Exception {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    while (true) {
-      var problems = problems(prometheus);
-      if (problems.isEmpty()) {
-        return;
-      }
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError(String.join("\n", problems));
-      }
-      Thread.sleep(500);
-    }
+    Waiting.awaitAsserted(timeout, () -> assertThat(problems(prometheus)).isEmpty());
   }
 
   private static List<String> problems(PrometheusServer prometheus) throws Exception {

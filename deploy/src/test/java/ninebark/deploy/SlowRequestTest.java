@@ -14,6 +14,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,12 +45,8 @@ class SlowRequestTest {
     public int read() throws IOException {
       if (!paused) {
         paused = true;
-        try {
-          // On a busy machine, the first request takes a second before it reads its body.
-          Thread.sleep(3000);
-        } catch (InterruptedException interrupted) {
-          throw new IOException(interrupted);
-        }
+        // On a busy machine, the first request takes a second before it reads its body.
+        Pace.pause(Duration.ofSeconds(3));
       }
       return -1;
     }

@@ -2,7 +2,7 @@ package ninebark.deploy;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
+import ninebark.storagenode.fixture.Pace;
 
 /**
  * Measures how long the machine runs no program, such as a virtual machine that is paused. Such a
@@ -27,7 +27,7 @@ final class Standstill implements AutoCloseable {
   private void measure() {
     long last = System.nanoTime();
     while (!Thread.currentThread().isInterrupted()) {
-      LockSupport.parkNanos(TICK_NANOS);
+      Pace.pause(Duration.ofNanos(TICK_NANOS));
       long now = System.nanoTime();
       nanos.addAndGet(Math.max(0, now - last - 2 * TICK_NANOS));
       last = now;

@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.AuthorityTrust;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -278,27 +278,22 @@ public final class StoreProcess implements AutoCloseable {
   }
 
   private void await() throws IOException {
-    var deadline = Instant.now().plus(START_DEADLINE);
-    var ready = URI.create(admin() + "/health/ready");
+    var ready = HttpRequest.newBuilder(URI.create(admin() + "/health/ready")).build();
+    if (!Waiting.holdsWithin(START_DEADLINE, () -> succeeds(ready))) {
+      throw new IOException(
+          "the store was not ready within " + START_DEADLINE + ":\n" + output() + "\n" + log());
+    }
+  }
+
+  private static boolean succeeds(HttpRequest request) {
     try {
-      while (Instant.now().isBefore(deadline)) {
-        try {
-          if (HTTP.send(
-                      HttpRequest.newBuilder(ready).build(), HttpResponse.BodyHandlers.discarding())
-                  .statusCode()
-              == 200) {
-            return;
-          }
-        } catch (IOException notListeningYet) {
-          Thread.onSpinWait();
-        }
-        Thread.sleep(20);
-      }
+      return HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
+    } catch (IOException notListeningYet) {
+      return false;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
+      return false;
     }
-    throw new IOException(
-        "the store was not ready within " + START_DEADLINE + ":\n" + output() + "\n" + log());
   }
 
   URI endpoint() {

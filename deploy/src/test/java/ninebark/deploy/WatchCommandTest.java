@@ -7,6 +7,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +15,6 @@ import software.amazon.awssdk.core.sync.RequestBody;
 
 @Tag("gate")
 class WatchCommandTest {
-  private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
   @TempDir Path folder;
 
@@ -54,12 +54,8 @@ class WatchCommandTest {
     void run() throws Exception;
   }
 
-  static void awaitFile(Path file) throws InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    while (!Files.exists(file)) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.sleep(20);
-    }
+  static void awaitFile(Path file) {
+    Waiting.await(() -> Files.exists(file));
   }
 
   /** Returns what the command prints until this text, and ends it. */
@@ -70,11 +66,8 @@ class WatchCommandTest {
     var running = Thread.ofVirtual().start(() -> Main.run(command));
     try {
       change.run();
-      long deadline = System.nanoTime() + TIMEOUT_NANOS;
-      while (!out.toString(StandardCharsets.UTF_8).contains(text)) {
-        assertThat(System.nanoTime()).describedAs("%s", out).isLessThan(deadline);
-        Thread.sleep(20);
-      }
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT, () -> assertThat(out.toString(StandardCharsets.UTF_8)).contains(text));
     } finally {
       running.interrupt();
       running.join();

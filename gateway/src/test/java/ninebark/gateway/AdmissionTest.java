@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Timer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -42,16 +43,12 @@ class AdmissionTest {
   /** Sends a request that waits for the store: its client is not slow and must not be evicted. */
   private static RawConnection busy() throws Exception {
     // Clients of other tests may still hold memory.
-    while (store.registry.get("ninebark.s3.clients.bytes").gauge().value() > 0) {
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> store.registry.get("ninebark.s3.clients.bytes").gauge().value() <= 0);
     store.stripes.readable = new CountDownLatch(1);
     int before = store.stripes.openReaders.get();
     var client = new RawConnection(store.port());
     client.request("GET", "/busy/large", "");
-    while (store.stripes.openReaders.get() == before) {
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> store.stripes.openReaders.get() != before);
     return client;
   }
 

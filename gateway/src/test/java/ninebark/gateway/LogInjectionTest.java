@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -43,17 +44,11 @@ class LogInjectionTest {
     }
 
     /** The line is logged after the response is sent. */
-    String await(String part) throws InterruptedException {
-      long deadline = System.nanoTime() + 30_000_000_000L;
-      while (true) {
-        for (var line : lines) {
-          if (line.contains(part)) {
-            return line;
-          }
-        }
-        assertThat(System.nanoTime()).as(lines::toString).isLessThan(deadline);
-        Thread.sleep(2);
-      }
+    String await(String part) {
+      return Waiting.awaitValue(
+          Waiting.TIMEOUT,
+          () -> part + " in " + lines,
+          () -> lines.stream().filter(line -> line.contains(part)).findFirst());
     }
   }
 

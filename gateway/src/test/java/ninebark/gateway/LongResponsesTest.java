@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,12 +38,7 @@ class LongResponsesTest {
 
   private void sendUntil(AtomicBoolean ended) {
     try {
-      responses.send(
-          () -> {
-            while (!ended.get()) {
-              Thread.onSpinWait();
-            }
-          });
+      responses.send(() -> Waiting.await(ended::get));
     } catch (IOException impossible) {
       throw new AssertionError(impossible);
     }

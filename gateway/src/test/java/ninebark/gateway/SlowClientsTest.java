@@ -1,5 +1,6 @@
 package ninebark.gateway;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.function.BooleanSupplier;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
@@ -91,14 +91,6 @@ class SlowClientsTest {
     other.putObject(r -> r.bucket("other").key(key), RequestBody.fromString(key.repeat(5000)));
     assertThat(other.getObjectAsBytes(r -> r.bucket("other").key(key)).asUtf8String())
         .isEqualTo(key.repeat(5000));
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + 30_000_000_000L;
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.sleep(5);
-    }
   }
 
   private void assertAllMemoryIsReleased() throws Exception {

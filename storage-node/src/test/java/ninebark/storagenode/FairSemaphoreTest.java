@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,9 +30,7 @@ class FairSemaphoreTest {
                                 served.add(client + " gave up");
                               }
                             }));
-    while (thread.getState() != Thread.State.WAITING) {
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> thread.getState() == Thread.State.WAITING);
     return thread;
   }
 

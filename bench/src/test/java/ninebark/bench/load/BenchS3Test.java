@@ -7,18 +7,19 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import ninebark.bench.client.FakeS3;
 import ninebark.bench.client.FakeS3.Reply;
 import ninebark.bench.report.Report;
 import ninebark.bench.units.ObjectSizes;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -360,7 +361,7 @@ class BenchS3Test {
           if (request.method().equals("PUT")
               && request.body().length > 0
               && puts.incrementAndGet() == 40) {
-            LockSupport.parkNanos(500_000_000);
+            Pace.pause(Duration.ofMillis(500));
           }
           return Optional.empty();
         });

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import jdk.management.VirtualThreadSchedulerMXBean;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -55,9 +56,7 @@ class CarrierThreadsTest {
     for (int i = 0; i < scheduler.getParallelism(); i++) {
       loading.add(Thread.startVirtualThread(SlowToLoad::load));
     }
-    while (scheduler.getMountedVirtualThreadCount() < loading.size()) {
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> scheduler.getMountedVirtualThreadCount() >= loading.size());
     Thread.startVirtualThread(RELEASED::countDown);
     for (var thread : loading) {
       assertThat(thread.join(Duration.ofSeconds(20))).isTrue();

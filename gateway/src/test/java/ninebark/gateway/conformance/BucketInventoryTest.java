@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,6 +18,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -86,25 +86,20 @@ class BucketInventoryTest {
   }
 
   /** Waits for the manifest of an inventory, and returns the file that it names. */
-  private static byte[] listOf(String id, String schema) throws InterruptedException {
-    var deadline = Instant.now().plusSeconds(60);
-    while (Instant.now().isBefore(deadline)) {
-      for (var each : root.get("/lists?list-type=2&prefix=all/shop/" + id).xml().all("Contents")) {
-        var name = each.required("Key");
-        if (name.matches("all/shop/" + id + "/\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\dZ/manifest.json")) {
-          var manifest = manifest(name);
-          assertThat(manifest.get("fileSchema").stringValue()).isEqualTo(schema);
-          assertThat(manifest.get("sourceBucket").stringValue()).isEqualTo("shop");
-          var list = "lists/" + manifest.at("/files/0/key").stringValue();
-          var symlink =
-              name.replaceFirst("/([-0-9]+)T(\\d\\d)-00Z/.*", "/hive/dt=$1-$2-00/symlink.txt");
-          assertThat(root.get("/lists/" + symlink).text()).isEqualTo("s3://" + list + "\n");
-          return root.get("/" + list).bytes();
-        }
-      }
-      Thread.sleep(100);
-    }
-    throw new AssertionError("inventory " + id + " was not written");
+  private static byte[] listOf(String id, String schema) {
+    var pattern = "all/shop/" + id + "/\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\dZ/manifest.json";
+    var found =
+        Waiting.awaitValue(
+            Waiting.TIMEOUT,
+            () -> "inventory " + id,
+            () -> names(id).filter(name -> name.matches(pattern)).findFirst());
+    var manifest = manifest(found);
+    assertThat(manifest.get("fileSchema").stringValue()).isEqualTo(schema);
+    assertThat(manifest.get("sourceBucket").stringValue()).isEqualTo("shop");
+    var list = "lists/" + manifest.at("/files/0/key").stringValue();
+    var symlink = found.replaceFirst("/([-0-9]+)T(\\d\\d)-00Z/.*", "/hive/dt=$1-$2-00/symlink.txt");
+    assertThat(root.get("/lists/" + symlink).text()).isEqualTo("s3://" + list + "\n");
+    return root.get("/" + list).bytes();
   }
 
   private static JsonNode manifest(String name) {
@@ -185,19 +180,19 @@ class BucketInventoryTest {
     var gateway = store.secondGateway(store.index);
     try {
       gateway.startBackgroundWork(() -> true);
-      var deadline = Instant.now().plusSeconds(60);
-      while (!isDone.getAsBoolean()) {
-        assertThat(Instant.now()).isBefore(deadline);
-        Thread.sleep(100);
-      }
+      Waiting.await(isDone::getAsBoolean);
     } finally {
       gateway.close(Duration.ZERO);
     }
   }
 
-  private static Stream<String> manifests(String id) {
+  private static Stream<String> names(String id) {
     return root.get("/lists?list-type=2&prefix=all/shop/" + id).xml().all("Contents").stream()
-        .map(each -> each.required("Key"))
+        .map(each -> each.required("Key"));
+  }
+
+  private static Stream<String> manifests(String id) {
+    return names(id)
         .filter(name -> name.endsWith("manifest.json"))
         .map(name -> root.get("/lists/" + name).text());
   }

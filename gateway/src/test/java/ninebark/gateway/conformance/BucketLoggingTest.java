@@ -3,13 +3,13 @@ package ninebark.gateway.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,19 +81,15 @@ class BucketLoggingTest {
   }
 
   /** Waits until the log contains a request. */
-  private static String lineOf(String expected) throws InterruptedException {
-    var deadline = Instant.now().plusSeconds(60);
-    while (Instant.now().isBefore(deadline)) {
-      for (var name : names()) {
-        for (var line : root.get("/logs/" + name).text().split("\n", -1)) {
-          if (line.contains(expected)) {
-            return line;
-          }
-        }
-      }
-      Thread.sleep(100);
-    }
-    throw new AssertionError(expected + ": not among the logs " + names());
+  private static String lineOf(String expected) {
+    return Waiting.awaitValue(
+        Waiting.TIMEOUT,
+        () -> expected + " among the logs " + names(),
+        () ->
+            names().stream()
+                .flatMap(name -> root.get("/logs/" + name).text().lines())
+                .filter(line -> line.contains(expected))
+                .findFirst());
   }
 
   @Test
@@ -199,17 +195,12 @@ class BucketLoggingTest {
     assertThat(root.put("/watched?logging", logging("logs", "web/", "")).status()).isEqualTo(200);
     var lostBefore = store.count("ninebark.s3.bucketlogs.lost");
     assertThat(root.delete("/logs?policy").status()).isEqualTo(204);
-    var deadline = Instant.now().plusSeconds(60);
-    while (store.refusedDeliveries().stream().noneMatch(each -> each.contains("watched"))
-        && Instant.now().isBefore(deadline)) {
-      root.get("/watched/unlogged");
-      Thread.sleep(100);
-    }
-    while (store.count("ninebark.s3.bucketlogs.lost") == lostBefore
-        && Instant.now().isBefore(deadline)) {
-      Thread.sleep(100);
-    }
-    assertThat(store.count("ninebark.s3.bucketlogs.lost")).isGreaterThan(lostBefore);
+    Waiting.await(
+        () -> {
+          root.get("/watched/unlogged");
+          return store.refusedDeliveries().stream().anyMatch(each -> each.contains("watched"));
+        });
+    Waiting.await(() -> store.count("ninebark.s3.bucketlogs.lost") > lostBefore);
     assertThat(store.refusedDeliveries())
         .filteredOn(each -> each.contains("watched"))
         .containsExactly(
@@ -237,13 +228,13 @@ class BucketLoggingTest {
     assertThat(other.put("/taken", "").status()).isEqualTo(200);
     assertThat(other.put("/taken?policy", policy).status()).isEqualTo(204);
 
-    var deadline = Instant.now().plusSeconds(60);
-    while (store.refusedDeliveries().stream().noneMatch(each -> each.contains("another account"))) {
-      assertThat(Instant.now()).isBefore(deadline);
-      root.get("/private/secret");
-      assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
-      Thread.sleep(100);
-    }
+    Waiting.await(
+        () -> {
+          root.get("/private/secret");
+          assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
+          return store.refusedDeliveries().stream()
+              .anyMatch(each -> each.contains("another account"));
+        });
     assertThat(root.put("/private?logging", "<BucketLoggingStatus/>").status()).isEqualTo(200);
   }
 

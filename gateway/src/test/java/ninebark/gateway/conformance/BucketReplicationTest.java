@@ -28,6 +28,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Requester;
 import ninebark.metadata.VersionId;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -205,7 +206,7 @@ class BucketReplicationTest {
   void an_object_that_is_older_than_its_rule_has_no_status() throws InterruptedException {
     http.put(BUCKET + "?versioning", ENABLED);
     http.put(BUCKET + "/in/old", "text");
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
 
     http.put(TARGET, rules(arn, ""));
 
@@ -255,7 +256,7 @@ class BucketReplicationTest {
     http.put("/here", "");
     http.put("/there", "");
     http.put("/here?tagging", tags("first"));
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     http.put("/there?tagging", tags("second"));
     http.delete("/here?publicAccessBlock");
 

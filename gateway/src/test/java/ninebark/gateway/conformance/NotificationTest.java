@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -31,6 +32,8 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.metadata.Query;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,7 +64,6 @@ class NotificationTest {
   private static final String ARN = "arn:minio:sqs::hook:webhook";
   private static final String REFUSED_KEY = "always-refused";
   private static final JsonMapper JSON = new JsonMapper();
-  private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
   private final List<JsonNode> received = new CopyOnWriteArrayList<>();
   private final List<Map<String, String>> headers = new CopyOnWriteArrayList<>();
@@ -175,20 +177,17 @@ class NotificationTest {
   }
 
   /** Waits for notifications. */
-  private List<JsonNode> awaitRecords(int count) throws InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    while (true) {
-      var records =
-          received.stream()
-              .filter(message -> message.has("Records"))
-              .flatMap(message -> message.get("Records").valueStream())
-              .toList();
-      if (records.size() >= count) {
-        return records;
-      }
-      assertThat(System.nanoTime()).describedAs("%s", records).isLessThan(deadline);
-      Thread.sleep(20);
-    }
+  private List<JsonNode> awaitRecords(int count) {
+    Waiting.awaitAsserted(
+        Waiting.TIMEOUT, () -> assertThat(records()).hasSizeGreaterThanOrEqualTo(count));
+    return records();
+  }
+
+  private List<JsonNode> records() {
+    return received.stream()
+        .filter(message -> message.has("Records"))
+        .flatMap(message -> message.get("Records").valueStream())
+        .toList();
   }
 
   private static String summary(JsonNode record) {
@@ -310,9 +309,7 @@ class NotificationTest {
       notify(bucket, Event.S3_OBJECT_CREATED);
       s3.putObject(put -> put.bucket(bucket).key(REFUSED_KEY), RequestBody.empty());
     }
-    while (store.notifications().failures().size() < 8) {
-      Thread.sleep(20);
-    }
+    Waiting.await(() -> store.notifications().failures().size() >= 8);
     notify(Event.S3_OBJECT_CREATED);
 
     put("key", "");
@@ -339,9 +336,7 @@ class NotificationTest {
     assertThat(awaitRecords(60))
         .extracting(NotificationTest::summary)
         .containsExactlyInAnyOrderElementsOf(expected);
-    while (store.notifications().failures().isEmpty()) {
-      Thread.sleep(20);
-    }
+    Waiting.await(() -> !store.notifications().failures().isEmpty());
     assertThat(store.notifications().failures().getFirst().reason()).contains(REFUSED_KEY);
   }
 
@@ -499,13 +494,11 @@ class NotificationTest {
     int port = receiver.getAddress().getPort();
     receiver.stop(0);
     put("a", "a");
-    while (store.notifications().failures().isEmpty()) {
-      Thread.sleep(20);
-    }
+    Waiting.await(() -> !store.notifications().failures().isEmpty());
     try (var silent = new ServerSocket(port, 0, InetAddress.getByName("127.0.0.1"));
         var _ = silent.accept()) {
       // Longer than the sender waits for a response before it looks for other changes.
-      Thread.sleep(600);
+      Pace.pause(Duration.ofMillis(600));
       assertThat(store.notifications().failures()).hasSize(1);
     }
   }

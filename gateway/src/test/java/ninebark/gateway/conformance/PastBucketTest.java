@@ -7,6 +7,7 @@ import java.util.List;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.request.PastBucket;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -62,9 +63,9 @@ class PastBucketTest {
 
   /** Returns the bucket's name now. Times of versions have milliseconds. */
   private static String now() throws InterruptedException {
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     var name = new PastBucket("photos", Instant.ofEpochMilli(System.currentTimeMillis())).text();
-    Thread.sleep(5);
+    Waiting.awaitNextMillisecond();
     return name;
   }
 

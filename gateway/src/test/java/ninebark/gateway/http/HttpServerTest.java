@@ -1,5 +1,6 @@
 package ninebark.gateway.http;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -118,14 +119,6 @@ class HttpServerTest {
       head.write(b);
     }
     return head.toString(StandardCharsets.US_ASCII);
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + LONG.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.sleep(5);
-    }
   }
 
   private static ResponseHead ok() {

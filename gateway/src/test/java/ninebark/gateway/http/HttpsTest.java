@@ -22,12 +22,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +42,7 @@ class HttpsTest {
   private static final byte[] BODY = new byte[3_000_000];
 
   /** Time for which a slow client or server rests, again and again. */
-  private static final long PAUSE_NANOS = 500_000;
+  private static final Duration PAUSE = Duration.ofNanos(500_000);
 
   static {
     new Random(1).nextBytes(BODY);
@@ -104,7 +105,7 @@ class HttpsTest {
           piece.hasRemaining();
           piece = exchange.body().next()) {
         received.put(piece);
-        LockSupport.parkNanos(PAUSE_NANOS);
+        Pace.pause(PAUSE);
       }
       int status = Arrays.equals(received.array(), BODY) ? 200 : 400;
       exchange.respond(new ResponseHead(status, Headers.EMPTY), new byte[0]);
@@ -185,7 +186,7 @@ class HttpsTest {
       var piece = new byte[50_000];
       for (int count = 0; count >= 0; count = socket.getInputStream().read(piece)) {
         response.write(piece, 0, count);
-        LockSupport.parkNanos(PAUSE_NANOS);
+        Pace.pause(PAUSE);
       }
       var bytes = response.toByteArray();
       assertThat(Arrays.copyOfRange(bytes, bytes.length - BODY.length, bytes.length))
@@ -207,7 +208,7 @@ class HttpsTest {
           out.write(ascii("\r\n"));
           at += length;
           if (random.nextInt(4) == 0) {
-            LockSupport.parkNanos(PAUSE_NANOS);
+            Pace.pause(PAUSE);
           }
         }
         out.write(ascii("0\r\n\r\n"));
@@ -289,15 +290,13 @@ class HttpsTest {
         java.nio.file.StandardCopyOption.REPLACE_EXISTING);
     Files.copy(other.key(), files.key(), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
     Files.setLastModifiedTime(files.key(), FileTime.from(Instant.now().plusSeconds(60)));
-    long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    String subject;
-    do {
-      Thread.sleep(200);
-      try (var socket = connect("unknown.example")) {
-        subject = subject(socket);
-      }
-    } while (!subject.equals("CN=new.example") && System.nanoTime() < deadline);
-    assertThat(subject).isEqualTo("CN=new.example");
+    Waiting.awaitAsserted(
+        Waiting.TIMEOUT,
+        () -> {
+          try (var socket = connect("unknown.example")) {
+            assertThat(subject(socket)).isEqualTo("CN=new.example");
+          }
+        });
   }
 
   @Test

@@ -1,12 +1,12 @@
 package ninebark.metadata.lease;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import ninebark.metadata.Command;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
@@ -18,17 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("gate")
 class BackgroundLeaderTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path folder;
-
-  private static void until(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TIMEOUT.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).describedAs("condition not met in time").isLessThan(end);
-      Thread.sleep(5);
-    }
-  }
 
   private RaftIndex index(RocksMemory memory) throws Exception {
     return StandaloneIndex.open(folder, IndexLimits.DEFAULT, memory);
@@ -42,14 +33,14 @@ class BackgroundLeaderTest {
     try (var memory = new RocksMemory(16 << 20, 16 << 20);
         var index = index(memory)) {
       var first = BackgroundLeader.start(index, lease, _ -> {}, new SimpleMeterRegistry());
-      until(first::isHeld);
+      await(first::isHeld);
       try (var second =
           BackgroundLeader.start(index, lease, gcWatermark::set, new SimpleMeterRegistry())) {
         index.submit(new Command.RaiseGcWatermark(123));
-        until(() -> gcWatermark.get() == 123);
+        await(() -> gcWatermark.get() == 123);
         first.close();
         assertThat(first.isHeld()).isFalse();
-        until(second::isHeld);
+        await(second::isHeld);
       }
     }
   }

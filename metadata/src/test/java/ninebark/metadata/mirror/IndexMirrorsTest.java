@@ -9,6 +9,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -173,9 +175,9 @@ class IndexMirrorsTest {
       var stop = new AtomicBoolean();
       var first = write(running, bucket, "a" + round + "-", stop, keys);
       var second = write(running, bucket, "b" + round + "-", stop, keys);
-      Thread.sleep(random.nextInt(100));
+      Pace.pause(Duration.ofMillis(random.nextInt(100)));
       lose(drives.get(round));
-      Thread.sleep(random.nextInt(100));
+      Pace.pause(Duration.ofMillis(random.nextInt(100)));
       stop.set(true);
       if (drives.get(round).equals("server")) {
         // As the store does when its index has failed.

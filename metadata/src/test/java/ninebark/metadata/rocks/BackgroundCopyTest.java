@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,10 +99,8 @@ class BackgroundCopyTest {
                     ended.completeExceptionally(failure);
                   }
                 });
-    while (thread.getState() != Thread.State.WAITING) {
-      assertThat(ended).isNotDone();
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> thread.getState() == Thread.State.WAITING || ended.isDone());
+    assertThat(ended).isNotDone();
     return ended;
   }
 

@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -22,7 +21,7 @@ import java.util.stream.IntStream;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.Draft;
-import ninebark.storagenode.Deadline;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -126,11 +125,8 @@ class RocksRowStoreTest {
       store.write(deleted, new AppliedPosition(1, 2));
       store.flush();
 
-      var deadline = Deadline.after(Duration.ofSeconds(30));
-      while (Math.abs((double) store.bytes() / before - 0.6) > 0.05) {
-        assertThat(deadline.left()).as("%d of %d bytes", store.bytes(), before).isPositive();
-        Thread.sleep(20);
-      }
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT, () -> assertThat((double) store.bytes() / before).isBetween(0.55, 0.65));
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
@@ -37,6 +38,7 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +54,7 @@ class IndexSnapshotsTest {
   private final AtomicLong millis = new AtomicLong(1_000_000_000_000L);
   private final MemoryIndex index = new MemoryIndex(() -> Instant.ofEpochMilli(millis.get()));
   private final MemoryStripes stripes = new MemoryStripes();
+  private final AtomicInteger roleQueries = new AtomicInteger();
   private volatile boolean isLeader = true;
 
   /** Each object is one stripe in memory. */
@@ -159,7 +162,9 @@ class IndexSnapshotsTest {
   private final class OneTable implements IndexSnapshots.Source {
     @Override
     public boolean isLeader() {
-      return isLeader;
+      boolean role = isLeader;
+      roleQueries.incrementAndGet();
+      return role;
     }
 
     @Override
@@ -197,15 +202,13 @@ class IndexSnapshotsTest {
     try (var snapshots = snapshots()) {
       snapshots.start();
       if (!wasLeader) {
-        // Until the first snapshot of a new store was due.
-        Thread.sleep(Duration.ofSeconds(7));
+        // The worker asks for its role when the first snapshot of a new store is due.
+        Waiting.await(() -> roleQueries.get() > 0);
+        assertThat(snapshots.coverage()).isEmpty();
         isLeader = true;
       }
-      var deadline = Instant.now().plusSeconds(40);
-      while (snapshots.coverage().isEmpty() && Instant.now().isBefore(deadline)) {
-        Thread.sleep(100);
-      }
-      assertThat(snapshots.coverage()).isPresent();
+      // Less than the minute after which a snapshot is retried.
+      Waiting.await(Duration.ofSeconds(40), () -> snapshots.coverage().isPresent());
     }
   }
 

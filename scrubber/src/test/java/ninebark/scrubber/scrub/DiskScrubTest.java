@@ -1,5 +1,6 @@
 package ninebark.scrubber.scrub;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -83,18 +84,10 @@ class DiskScrubTest {
         new ScrubMetrics.OfDisk(new SimpleMeterRegistry(), place));
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.sleep(1);
-    }
-  }
-
   private ScrubProgress runUntil(DiskScrub scrub, BooleanSupplier condition)
       throws InterruptedException {
     var thread = Thread.ofVirtual().start(scrub::run);
-    await(condition);
+    await(condition::getAsBoolean);
     control.close();
     thread.join();
     return scrub.progress();

@@ -49,7 +49,7 @@ class BackgroundLoopTest {
             () -> {
               begun.countDown();
               try {
-                Thread.sleep(NEVER);
+                new CountDownLatch(1).await();
               } catch (InterruptedException stopped) {
                 ended.set(true);
                 throw new IOException("interrupted", stopped);

@@ -1,5 +1,6 @@
 package ninebark.storagenode.shard;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -8,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskId;
@@ -54,14 +54,6 @@ class LocalDisksTest {
 
   private DiskId id(int disk) {
     return locations.get(disk).disk();
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    var deadline = Deadline.after(SimulatedDisk.minute());
-    while (!condition.getAsBoolean()) {
-      assertThat(deadline.left()).isPositive();
-      Thread.sleep(20);
-    }
   }
 
   private void put(int disk, int number) throws Exception {

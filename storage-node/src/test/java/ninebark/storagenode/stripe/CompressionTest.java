@@ -10,7 +10,6 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +21,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -172,13 +172,12 @@ class CompressionTest {
         assertThat(piece.bytes().remaining()).isPositive();
       }
     }
-    long giveUp = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+
     for (var gauge : cluster.registry.find("ninebark.stripes.memory.bytes").gauges()) {
       // A prefetched piece is released when it has been read.
-      while (gauge.value() > 0 && System.nanoTime() < giveUp) {
-        Thread.onSpinWait();
-      }
-      assertThat(gauge.value()).describedAs("%s", gauge.getId()).isZero();
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT,
+          () -> assertThat(gauge.value()).describedAs("%s", gauge.getId()).isZero());
     }
   }
 

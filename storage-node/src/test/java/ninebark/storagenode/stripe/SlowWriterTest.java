@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeWriter;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,10 +64,11 @@ class SlowWriterTest {
         paused.getLast().write(ByteBuffer.wrap(bytes, 0, length));
       }
       var other = CompletableFuture.supplyAsync(() -> put(bytes));
-      while (!other.isDone()) {
-        paused.forEach(StripeWriter::pause);
-        Thread.sleep(5);
-      }
+      Waiting.await(
+          () -> {
+            paused.forEach(StripeWriter::pause);
+            return other.isDone();
+          });
       assertThat(cluster.get(other.get(), 0, bytes.length)).isEqualTo(bytes);
 
       for (var writer : paused) {

@@ -37,6 +37,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -196,12 +197,13 @@ class TroubleTest {
             Stream.generate(() -> readers.submit(() -> cluster.get(extents, 0, 100)))
                 .limit(60)
                 .toList();
-        while (!reads.stream().allMatch(Future::isDone)) {
-          Thread.sleep(10);
-          if (cluster.store.disks.health.hasStalled(stalled)) {
-            expire(unanswered);
-          }
-        }
+        Waiting.await(
+            () -> {
+              if (cluster.store.disks.health.hasStalled(stalled)) {
+                expire(unanswered);
+              }
+              return reads.stream().allMatch(Future::isDone);
+            });
         for (var each : reads) {
           assertThat(each.get()).isEqualTo(Arrays.copyOf(bytes, 100));
         }
@@ -346,11 +348,9 @@ class TroubleTest {
         assertThat(cluster.get(uploads.get(client).get(), 0, bytes.length)).isEqualTo(bytes);
       }
       // A read that was overtaken by its hedge may hold its buffer a little longer.
-      long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-      while (usedBytes(cluster) > 0 && System.nanoTime() - deadline < 0) {
-        Thread.onSpinWait();
-      }
-      assertThat(usedBytes(cluster)).as("all memory is released").isZero();
+      Waiting.awaitAsserted(
+          Waiting.TIMEOUT,
+          () -> assertThat(usedBytes(cluster)).as("all memory is released").isZero());
     }
   }
 

@@ -1,5 +1,6 @@
 package ninebark.storagenode.wire;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +28,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
@@ -238,10 +238,7 @@ class WireTest {
             loops);
     resources.add(client);
     client.start();
-    for (long end = System.nanoTime() + TIMEOUT.toNanos(); !client.isUp(); ) {
-      assertThat(System.nanoTime() - end).isNegative();
-      Thread.sleep(10);
-    }
+    await(client::isUp);
     var welcome = client.welcome();
     assertThatThrownBy(
             () -> client.query(new Message.Unknown("Request: unknown 'Count'"), Optional.empty()))
@@ -421,22 +418,7 @@ class WireTest {
         .hasMessageContaining("loopback");
   }
 
-  /** A condition to wait for. */
-  private interface Condition {
-    boolean holds() throws IOException;
-  }
-
   private static long onlineCount(StorageNodes nodes) {
     return nodes.states().stream().filter(state -> state.offlineReason().isEmpty()).count();
-  }
-
-  private static void await(Condition condition) throws Exception {
-    long until = System.nanoTime() + TIMEOUT.toNanos();
-    while (!condition.holds()) {
-      if (System.nanoTime() > until) {
-        throw new AssertionError("the condition was not met within " + TIMEOUT);
-      }
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
   }
 }

@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.gateway.http.TestCertificate;
 import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -85,12 +86,12 @@ class WebConnectionsTest {
                         assertThat(in.read()).isEqualTo('{');
                         assertThat(in.read()).isEqualTo('}');
                         connections.add(number);
-                        Thread.sleep(pause);
+                        Pace.pause(pause);
                         socket
                             .getOutputStream()
                             .write(response.getBytes(StandardCharsets.ISO_8859_1));
                       }
-                    } catch (IOException | UncheckedIOException | InterruptedException gone) {
+                    } catch (IOException | UncheckedIOException gone) {
                       return;
                     }
                   }

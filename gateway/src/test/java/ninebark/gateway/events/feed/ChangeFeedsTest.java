@@ -1,15 +1,13 @@
 package ninebark.gateway.events.feed;
 
+import static ninebark.storagenode.fixture.Waiting.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
@@ -86,14 +84,6 @@ class ChangeFeedsTest {
         sampleCount.incrementAndGet();
       }
       return index.query(query);
-    }
-  }
-
-  private static void await(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(deadline - System.nanoTime()).as("time left").isPositive();
-      LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
     }
   }
 

@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import ninebark.metadata.AccountId;
@@ -36,6 +35,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -237,12 +237,14 @@ class ChangeSenderTest {
   /** Lists the feeds for the sender again and again, until a condition holds. */
   private void sendUntil(BooleanSupplier condition) {
     sender.setLeader(() -> true);
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(deadline - System.nanoTime()).as("time left").isPositive();
-      sender.send(list());
-      LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
-    }
+    Waiting.await(
+        () -> {
+          if (condition.getAsBoolean()) {
+            return true;
+          }
+          sender.send(list());
+          return false;
+        });
   }
 
   private boolean hasReceived(Feed feed, long sequence) {
@@ -296,11 +298,11 @@ class ChangeSenderTest {
     feed.write(1);
     sender.setLeader(() -> true);
 
-    long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-    while (!hasReceived(feed, 11) && misses.size() == 1 && System.nanoTime() < deadline) {
-      sender.send(old);
-      LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
-    }
+    Waiting.await(
+        () -> {
+          sender.send(old);
+          return hasReceived(feed, 11) || misses.size() != 1;
+        });
 
     assertThat(misses).hasSize(1);
     assertThat(received).contains(feed.key(11));

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import ninebark.metadata.Change;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -132,7 +133,7 @@ class SendingWindowTest {
           @Override
           public boolean receive(Change change) throws InterruptedException {
             most.accumulateAndGet(sending.incrementAndGet(), Math::max);
-            Thread.sleep(1);
+            Pace.pause(Duration.ofMillis(1));
             sending.decrementAndGet();
             return received.add(change.sequence());
           }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,11 +51,7 @@ class AuditWriterTest {
     Files.createSymbolicLink(folder.resolve("audit-000000000001.jsonl"), Path.of("/dev/full"));
     var meters = new SimpleMeterRegistry();
     try (var log = AuditWriter.start(folder, 1 << 20, meters, TIMEOUT)) {
-      var end = System.nanoTime() + TIMEOUT.toNanos();
-      while (log.failure().isEmpty() && System.nanoTime() < end) {
-        Thread.onSpinWait();
-      }
-      assertThat(log.failure()).isPresent();
+      Waiting.await(() -> log.failure().isPresent());
       assertThat(meters.get("ninebark.audit.lost").counter().count()).isPositive();
     }
   }

@@ -50,6 +50,7 @@ import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.fixture.Pace;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,11 +83,8 @@ class BucketReplicaTest {
       index.submit(
           new Command.DeleteObject(
               bucket.id(), KEY, new VersionSelector.Exactly(version), Precondition.NONE, false));
-      try {
-        Thread.sleep(200);
-      } catch (InterruptedException stopped) {
-        Thread.currentThread().interrupt();
-      }
+      // The target is slow.
+      Pace.pause(Duration.ofMillis(200));
       exchange.sendResponseHeaders(200, -1);
     }
     exchange.close();

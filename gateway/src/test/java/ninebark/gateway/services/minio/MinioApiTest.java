@@ -13,6 +13,7 @@ import java.util.zip.ZipOutputStream;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.conformance.SignedHttp.Response;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -219,9 +220,7 @@ class MinioApiTest {
     int before = get("dave-short");
     // On a busy machine, it may have expired already.
     assertThat(before).isEqualTo(Instant.now().isBefore(expires) ? 200 : before);
-    while (Instant.now().isBefore(expires)) {
-      Thread.sleep(10);
-    }
+    Waiting.await(() -> Instant.now().isAfter(expires));
     assertThat(get("dave-short")).isEqualTo(403);
     assertThat(get("dave")).isEqualTo(200);
   }
