@@ -2,9 +2,7 @@ package ninebark.deploy;
 
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import ninebark.deploy.admin.audit.AuditCommand;
@@ -37,6 +35,7 @@ import ninebark.deploy.admin.user.UserCommand;
 import ninebark.deploy.admin.watch.WatchCommand;
 import ninebark.deploy.process.CarrierThreads;
 import ninebark.deploy.process.Version;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -165,7 +164,7 @@ public final class Main implements Runnable {
     return CommandLine.ExitCode.SOFTWARE;
   }
 
-  /** Returns the message of a failure. Those of the JDK on files are only the file's name. */
+  /** Describes a failure, with advice if a file's permissions are the reason. */
   private static String message(Exception failure, boolean isServer) {
     return switch (failure) {
       // With sudo, a server would leave files that its own user cannot read.
@@ -178,9 +177,8 @@ public final class Main implements Runnable {
           denied.getFile()
               + ": this user may not use it; run the command with sudo, or as the user that owns"
               + " it";
-      case FileAlreadyExistsException existing -> existing.getFile() + ": exists already";
-      case NoSuchFileException missing -> missing.getFile() + ": found no such file";
-      default -> failure.getMessage();
+
+      default -> Failures.describe(failure);
     };
   }
 }

@@ -30,6 +30,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
@@ -140,7 +141,7 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
       throw stopping;
     } catch (IOException | RuntimeException failure) {
       // It must not stop the inventories of other buckets.
-      fail(name, into, failure.toString());
+      fail(name, into, Failures.describe(failure));
     }
   }
 

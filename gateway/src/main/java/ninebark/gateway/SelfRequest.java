@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.gateway.client.LocalClient;
+import ninebark.storagenode.Failures;
 
 /**
  * Health probe of the gateway: a signed request to its own port. Only a response to it proves that
@@ -51,7 +52,8 @@ public final class SelfRequest {
                   + response.lines().findFirst().orElse("")
                   + "'");
     } catch (IOException failure) {
-      return Optional.of("the gateway did not respond to its own request: " + failure.getMessage());
+      return Optional.of(
+          "the gateway did not respond to its own request: " + Failures.describe(failure));
     }
   }
 }

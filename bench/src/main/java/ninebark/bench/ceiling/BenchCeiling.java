@@ -14,6 +14,7 @@ import ninebark.bench.report.Report.Ceiling;
 import ninebark.bench.report.Summary;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -65,7 +66,7 @@ public abstract class BenchCeiling implements Callable<Integer> {
       }
       return 0;
     } catch (IOException failed) {
-      System.err.println("ninebark bench: " + failed.getMessage());
+      System.err.println("ninebark bench: " + Failures.describe(failed));
       return MEASUREMENT_FAILED;
     }
   }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.Optional;
 import java.util.function.Consumer;
+import ninebark.storagenode.Failures;
 
 /**
  * One keep-alive connection with one request at a time. It reconnects if it was closed between
@@ -114,7 +115,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
   private void unreachable(Throwable cause) {
     if (state instanceof State.Opening) {
-      fail("Unreachable", Transport.reason(cause));
+      fail("Unreachable", Failures.describe(cause));
     }
   }
 
@@ -173,7 +174,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         responded();
       }
     } catch (ProtocolException broken) {
-      fail("BadResponse", broken.getMessage());
+      fail("BadResponse", Failures.describe(broken));
     } finally {
       ReferenceCountUtil.release(message);
     }
@@ -218,7 +219,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     } else if (isCurrent(context) && state.equals(BUSY)) {
       fail(
           cause instanceof IOException ? "ConnectionReset" : "ClientFailure",
-          Transport.reason(cause));
+          Failures.describe(cause));
     } else {
       var _ = context.close();
     }

@@ -2,6 +2,7 @@ package ninebark.bench.client;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -56,7 +57,7 @@ public record Endpoint(boolean tls, String host, int port) {
       try {
         return parse(text);
       } catch (IllegalArgumentException notAnEndpoint) {
-        throw new TypeConversionException(notAnEndpoint.getMessage());
+        throw new TypeConversionException(Failures.describe(notAnEndpoint));
       }
     }
   }

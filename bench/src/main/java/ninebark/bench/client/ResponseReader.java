@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.net.ProtocolException;
 import java.util.Arrays;
 import java.util.Optional;
+import ninebark.storagenode.Failures;
 
 /** Collects or verifies the responses of one connection, one after the other. Threads: one. */
 final class ResponseReader {
@@ -72,7 +73,7 @@ final class ResponseReader {
   /** Adds the next part of a response. Returns true if the response is complete. */
   boolean add(HttpObject part) throws ProtocolException {
     if (part.decoderResult().isFailure()) {
-      throw new ProtocolException(Transport.reason(part.decoderResult().cause()));
+      throw new ProtocolException(Failures.describe(part.decoderResult().cause()));
     }
     if (part instanceof HttpResponse response) {
       head = Optional.of(response);

@@ -126,11 +126,6 @@ public final class Transport implements AutoCloseable {
     };
   }
 
-  static String reason(Throwable cause) {
-    var message = cause.getMessage();
-    return message == null ? cause.getClass().getSimpleName() : message;
-  }
-
   private static Optional<SslContext> context(boolean trustAnyCertificate) {
     try {
       var builder = SslContextBuilder.forClient();

@@ -2,6 +2,7 @@ package ninebark.bench.load;
 
 import java.util.Locale;
 import java.util.SplittableRandom;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -64,7 +65,7 @@ record Mix(int get, int stat, int put, int delete) {
       try {
         return parse(text);
       } catch (IllegalArgumentException notAMix) {
-        throw new TypeConversionException(notAMix.getMessage());
+        throw new TypeConversionException(Failures.describe(notAMix));
       }
     }
   }

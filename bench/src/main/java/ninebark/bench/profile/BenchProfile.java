@@ -16,6 +16,7 @@ import ninebark.bench.ceiling.Ceilings;
 import ninebark.bench.load.BenchS3;
 import ninebark.bench.report.Report;
 import ninebark.bench.report.Summary;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -92,7 +93,7 @@ public final class BenchProfile implements Callable<Integer> {
     try {
       return measure();
     } catch (IOException failed) {
-      System.err.println("ninebark bench: " + failed.getMessage());
+      System.err.println("ninebark bench: " + Failures.describe(failed));
       return MEASUREMENT_FAILED;
     }
   }

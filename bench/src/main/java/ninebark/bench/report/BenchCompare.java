@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -52,7 +53,7 @@ public final class BenchCompare implements Callable<Integer> {
       System.err.println("ninebark bench: " + missing.getFile() + ": found no such file");
       return UNREADABLE;
     } catch (IOException unreadable) {
-      System.err.println("ninebark bench: " + unreadable.getMessage());
+      System.err.println("ninebark bench: " + Failures.describe(unreadable));
       return UNREADABLE;
     }
   }

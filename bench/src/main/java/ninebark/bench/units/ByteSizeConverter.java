@@ -1,5 +1,6 @@
 package ninebark.bench.units;
 
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -11,7 +12,7 @@ public final class ByteSizeConverter implements ITypeConverter<ByteSize> {
     try {
       return ByteSize.parse(text);
     } catch (IllegalArgumentException invalid) {
-      throw new TypeConversionException(invalid.getMessage());
+      throw new TypeConversionException(Failures.describe(invalid));
     }
   }
 }

@@ -1,5 +1,6 @@
 package ninebark.bench.units;
 
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -131,7 +132,7 @@ public sealed interface ObjectSizes {
       try {
         return parse(text);
       } catch (IllegalArgumentException notASize) {
-        throw new TypeConversionException(notASize.getMessage());
+        throw new TypeConversionException(Failures.describe(notASize));
       }
     }
   }

@@ -1,6 +1,7 @@
 package ninebark.bench.units;
 
 import java.time.Duration;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.TimeSpan;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -12,7 +13,7 @@ public final class TimeSpanConverter implements ITypeConverter<Duration> {
     try {
       return TimeSpan.parse(text);
     } catch (IllegalArgumentException invalid) {
-      throw new TypeConversionException(invalid.getMessage());
+      throw new TypeConversionException(Failures.describe(invalid));
     }
   }
 }

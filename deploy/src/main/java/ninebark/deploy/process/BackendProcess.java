@@ -35,6 +35,7 @@ import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.scrubber.scrub.IndexScrub;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.file.Folders;
@@ -212,7 +213,7 @@ public final class BackendProcess implements AutoCloseable {
       try {
         index.get().query(new Query.ReadGcWatermark());
       } catch (IOException offline) {
-        return List.of("the index does not respond: " + offline.getMessage());
+        return List.of("the index does not respond: " + Failures.describe(offline));
       }
     }
     return List.of();

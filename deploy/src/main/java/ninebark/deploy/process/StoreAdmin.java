@@ -64,6 +64,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
+import ninebark.storagenode.Failures;
 
 /**
  * The last part of a {@link Store}: monitors, status, and the admin listener with its endpoints.
@@ -311,7 +312,7 @@ final class StoreAdmin {
     try {
       data.index.query(new Query.ReadGcWatermark());
     } catch (IOException offline) {
-      reasons.add("the index does not respond: " + offline.getMessage());
+      reasons.add("the index does not respond: " + Failures.describe(offline));
     }
     reasons.addAll(status.reasonsNotReady());
     return reasons;

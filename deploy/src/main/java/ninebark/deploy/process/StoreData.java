@@ -41,6 +41,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
@@ -218,7 +219,7 @@ final class StoreData {
     try {
       return new Accounts(accounts);
     } catch (IllegalArgumentException invalid) {
-      throw new ConfigException("accounts", List.of(invalid.getMessage()));
+      throw new ConfigException("accounts", List.of(Failures.describe(invalid)));
     }
   }
 

@@ -20,6 +20,7 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import ninebark.storagenode.trust.PeerTrust;
 
@@ -97,7 +98,7 @@ public final class AdminConnection implements AutoCloseable {
     } catch (SSLHandshakeException untrusted) {
       throw new IOException(
           "the certificate of %s is not accepted: %s; name the file of its authority with --ca or %s"
-              .formatted(endpoint.getAuthority(), untrusted.getMessage(), BUNDLE_VARIABLE),
+              .formatted(endpoint.getAuthority(), Failures.describe(untrusted), BUNDLE_VARIABLE),
           untrusted);
     }
   }
@@ -128,7 +129,7 @@ public final class AdminConnection implements AutoCloseable {
       context.init(null, trust, null);
       return context;
     } catch (GeneralSecurityException lacking) {
-      throw new IOException("this JDK has no TLS: " + lacking.getMessage(), lacking);
+      throw new IOException("this JDK has no TLS: " + Failures.describe(lacking), lacking);
     }
   }
 

@@ -17,6 +17,7 @@ import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -61,7 +62,7 @@ public final class KeyService {
       context.init(null, new TrustManager[] {AuthorityTrust.read(authority)}, null);
       return context;
     } catch (GeneralSecurityException lacking) {
-      throw new IOException("this JDK has no TLS: " + lacking.getMessage(), lacking);
+      throw new IOException("this JDK has no TLS: " + Failures.describe(lacking), lacking);
     }
   }
 
@@ -167,7 +168,12 @@ public final class KeyService {
       throw new InterruptedIOException("interrupted while waiting for " + config.endpoint());
     } catch (IOException offline) {
       throw new IOException(
-          "key service " + config.endpoint() + ": does not respond (" + offline + ")", offline);
+          "key service "
+              + config.endpoint()
+              + ": does not respond ("
+              + Failures.describe(offline)
+              + ")",
+          offline);
     }
     JsonNode body;
     try {

@@ -5,6 +5,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
+import ninebark.storagenode.Failures;
 
 /** Works on a limited number of keys at the same time. Threads: one. */
 public final class ParallelKeys implements AutoCloseable {
@@ -41,7 +42,7 @@ public final class ParallelKeys implements AutoCloseable {
 
   private void throwFailure() throws IOException {
     if (failure.get() != null) {
-      throw new IOException(failure.get().getMessage(), failure.get());
+      throw new IOException(Failures.describe(failure.get()), failure.get());
     }
   }
 

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import ninebark.storagenode.Failures;
 
 /** An HTTP listener and its connections. Threads: safe. */
 public final class HttpServer {
@@ -140,7 +141,7 @@ public final class HttpServer {
           "cannot listen on "
               + NetUtil.toSocketAddressString(listen)
               + ": "
-              + bound.cause().getMessage(),
+              + Failures.describe(bound.cause()),
           bound.cause());
     }
     this.listener = bound.channel();

@@ -24,6 +24,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.ReloadedFiles;
 import ninebark.storagenode.trust.ServerKey;
 import org.slf4j.Logger;
@@ -112,7 +113,7 @@ public final class ServerCertificates {
       context.init(null, new TrustManager[] {new OwnCertificates()}, null);
       return context.getSocketFactory().createSocket();
     } catch (GeneralSecurityException lacking) {
-      throw new IOException("this JDK has no TLS: " + lacking.getMessage(), lacking);
+      throw new IOException("this JDK has no TLS: " + Failures.describe(lacking), lacking);
     }
   }
 
@@ -191,7 +192,7 @@ public final class ServerCertificates {
     } catch (SSLException unusable) {
       throw new IOException(
           "%s: HTTPS does not work with its key of type %s, expected EC or RSA: %s"
-              .formatted(certificate, key.key().getAlgorithm(), unusable.getMessage()),
+              .formatted(certificate, key.key().getAlgorithm(), Failures.describe(unusable)),
           unusable);
     }
   }

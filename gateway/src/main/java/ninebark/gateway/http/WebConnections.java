@@ -43,6 +43,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.Headers;
+import ninebark.storagenode.Failures;
 
 /**
  * Connections to one web server, which stay open between requests. For small messages, the JDK's
@@ -218,7 +219,8 @@ public final class WebConnections implements AutoCloseable {
     } catch (ExecutionException failure) {
       var reason = failure.getCause();
       throw new IOException(
-          reason instanceof ConnectException ? "connection refused" : reason.getMessage(), reason);
+          reason instanceof ConnectException ? "connection refused" : Failures.describe(reason),
+          reason);
     } catch (TimeoutException late) {
       throw new IOException("no connection within " + seconds(timeout), late);
     } finally {
@@ -382,7 +384,7 @@ public final class WebConnections implements AutoCloseable {
     private static IOException failure(Throwable cause) {
       var reason = cause instanceof DecoderException ? cause.getCause() : cause;
       return reason instanceof SSLException
-          ? new IOException(reason.getMessage(), reason)
+          ? new IOException(Failures.describe(reason), reason)
           : new ConnectionClosedException(reason);
     }
 

@@ -3,6 +3,7 @@ package ninebark.gateway.record;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import ninebark.storagenode.Failures;
 
 /** Counts requests that recently failed with a server error. Threads: safe. */
 public final class RequestFailures {
@@ -40,13 +41,9 @@ public final class RequestFailures {
     if (failure.isPresent() || (status >= 500 && status != NOT_IMPLEMENTED)) {
       advance();
       current++;
-      var text = failure.map(RequestFailures::message).orElse("responded with status " + status);
+      var text = failure.map(Failures::describe).orElse("responded with status " + status);
       cause = text.substring(0, Math.min(text.length(), MAX_CAUSE_LENGTH));
     }
-  }
-
-  private static String message(Throwable failure) {
-    return Optional.ofNullable(failure.getMessage()).orElseGet(failure::toString);
   }
 
   /** Returns the recent failures; empty if there are none. */

@@ -31,6 +31,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.ExecutedAction;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
@@ -360,7 +361,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
             case TransitionWorker.Result.Unchanged() -> "nothing to change";
             case TransitionWorker.Result.TooLarge(int count) ->
                 count + " stripes exceed the limit of one command";
-            case TransitionWorker.Result.Failed(var failure) -> failure.toString();
+            case TransitionWorker.Result.Failed(var failure) -> Failures.describe(failure);
           };
     };
   }

@@ -23,6 +23,7 @@ import ninebark.metadata.Reencoding.Counts;
 import ninebark.metadata.Reencoding.Stage;
 import ninebark.metadata.Reply;
 import ninebark.metadata.snapshot.SnapshotNames;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
@@ -245,7 +246,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
         }
         case TransitionWorker.Result.Failed(var cause) -> {
           failed++;
-          reportFailure(bucket, requests.get(i), cause.toString());
+          reportFailure(bucket, requests.get(i), Failures.describe(cause));
         }
       }
     }

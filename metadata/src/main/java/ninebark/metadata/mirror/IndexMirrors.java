@@ -38,6 +38,7 @@ import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.Drive;
@@ -660,7 +661,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       } catch (InterruptedIOException stopping) {
         throw stopping;
       } catch (IOException unusable) {
-        remove(mirror, unusable.getMessage());
+        remove(mirror, Failures.describe(unusable));
       }
     }
     requireInUse();

@@ -31,6 +31,7 @@ import ninebark.metadata.recovery.RecoveryResult.Item;
 import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.WrongKeyException;
@@ -161,7 +162,8 @@ final class CommandReplay {
           RecoveryRecordFormat.decode(
               content.recoveryRecord(), new Content.Striped(content.extents()));
     } catch (DamagedRowException | IllegalArgumentException nonsense) {
-      return new Result.Refused("its recovery record cannot be decoded: " + nonsense.getMessage());
+      return new Result.Refused(
+          "its recovery record cannot be decoded: " + Failures.describe(nonsense));
     }
     Result last = new Result.Refused("it has no recovery record");
     for (var command : commands) {

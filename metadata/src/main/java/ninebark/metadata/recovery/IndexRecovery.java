@@ -45,6 +45,7 @@ import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.Stripes;
@@ -271,7 +272,7 @@ public record IndexRecovery(
       try {
         return restore(inventory, reader, manifest, skipped);
       } catch (IOException unusable) {
-        skipped.add(manifest.key() + ": " + unusable.getMessage());
+        skipped.add(manifest.key() + ": " + Failures.describe(unusable));
         Folders.delete(work);
       }
     }
@@ -375,7 +376,7 @@ public record IndexRecovery(
       try {
         return restore(reader, manifest, into);
       } catch (IOException unusable) {
-        skipped.add(manifest.key() + ": " + unusable.getMessage());
+        skipped.add(manifest.key() + ": " + Failures.describe(unusable));
         Folders.delete(into);
       }
     }

@@ -11,6 +11,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.Failures;
 
 /**
  * Changes that wait in memory while the stored rows must stay as they are. Readers see them on top
@@ -116,7 +117,7 @@ final class DeferredChanges implements Rows {
       end.join();
     } catch (CompletionException failed) {
       throw new IOException(
-          "the rows of the index could not be copied: " + failed.getCause().getMessage(),
+          "the rows of the index could not be copied: " + Failures.describe(failed.getCause()),
           failed.getCause());
     }
   }

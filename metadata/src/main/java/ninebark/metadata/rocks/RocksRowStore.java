@@ -22,6 +22,7 @@ import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.shard.RocksManifest;
 import ninebark.storagenode.shard.RocksMemory;
 import org.rocksdb.BlockBasedTableConfig;
@@ -190,7 +191,7 @@ public final class RocksRowStore implements AutoCloseable {
       closeAll(owned);
       throw damaged instanceof UncheckedIOException unreadable
           ? unreadable.getCause()
-          : new DamagedIndexException(damaged.getMessage(), damaged);
+          : new DamagedIndexException(Failures.describe(damaged), damaged);
     }
   }
 
@@ -205,8 +206,8 @@ public final class RocksRowStore implements AutoCloseable {
   private static IOException failure(String what, RocksDBException e) {
     boolean damaged = e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption;
     // RocksDB's Java API has no status code for it.
-    boolean missing = String.valueOf(e.getMessage()).contains("No such file");
-    var message = what + ": " + e.getMessage();
+    boolean missing = Failures.describe(e).contains("No such file");
+    var message = what + ": " + Failures.describe(e);
     return damaged || missing ? new DamagedIndexException(message, e) : new IOException(message, e);
   }
 
@@ -363,7 +364,7 @@ public final class RocksRowStore implements AutoCloseable {
           });
       db.write(withoutLog, batch);
     } catch (RocksDBException e) {
-      throw new IOException("cannot write the rows of the index: " + e.getMessage(), e);
+      throw new IOException("cannot write the rows of the index: " + Failures.describe(e), e);
     }
     stored = position;
   }
@@ -408,7 +409,7 @@ public final class RocksRowStore implements AutoCloseable {
     try (var options = new FlushOptions().setWaitForFlush(true)) {
       db.flush(options, List.copyOf(families.values()));
     } catch (RocksDBException e) {
-      throw new IOException("cannot flush the rows of the index: " + e.getMessage(), e);
+      throw new IOException("cannot flush the rows of the index: " + Failures.describe(e), e);
     }
     raiseFlushed(position);
   }
@@ -519,7 +520,7 @@ public final class RocksRowStore implements AutoCloseable {
       checkpoint.createCheckpoint(folder.toString());
     } catch (RocksDBException e) {
       throw new IOException(
-          "cannot copy the rows of the index to " + folder + ": " + e.getMessage(), e);
+          "cannot copy the rows of the index to " + folder + ": " + Failures.describe(e), e);
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.metadata.Command;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.RecordWriter;
@@ -64,7 +65,7 @@ public final class CommandFormat {
     try {
       return CODEC.decode(new RecordReader(bytes, offset, length));
     } catch (IOException e) {
-      throw new DamagedRowException("command: cannot be decoded, " + e.getMessage());
+      throw new DamagedRowException("command: cannot be decoded, " + Failures.describe(e));
     }
   }
 }

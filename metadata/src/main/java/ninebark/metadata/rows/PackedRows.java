@@ -2,6 +2,7 @@ package ninebark.metadata.rows;
 
 import java.io.IOException;
 import java.util.List;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.record.RecordCodec;
 
 /** Rows of several families in one command, as {@link RecordCodec} writes them. */
@@ -28,7 +29,7 @@ public record PackedRows(List<OfFamily> families) {
       return CODEC.decode(bytes);
     } catch (IOException e) {
       throw DamagedRowException.malformed(
-          "rows of a partition: cannot be decoded, " + e.getMessage());
+          "rows of a partition: cannot be decoded, " + Failures.describe(e));
     }
   }
 }

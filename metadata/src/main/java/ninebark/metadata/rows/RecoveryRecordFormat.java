@@ -12,6 +12,7 @@ import ninebark.metadata.NewObject;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
@@ -163,7 +164,7 @@ public final class RecoveryRecordFormat {
       }
       return CODEC.decode(from).commands();
     } catch (IOException e) {
-      throw new DamagedRowException("recovery record: cannot be decoded, " + e.getMessage());
+      throw new DamagedRowException("recovery record: cannot be decoded, " + Failures.describe(e));
     }
   }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.RecordWriter;
 import tools.jackson.core.JsonGenerator;
@@ -65,7 +66,7 @@ final class RowEnvelope {
       throw DamagedRowException.malformed(
           DamagedRowException.describe(what, key, key.length)
               + "cannot be decoded, "
-              + e.getMessage());
+              + Failures.describe(e));
     }
   }
 

@@ -3,6 +3,7 @@ package ninebark.metadata.snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import ninebark.erasure.checksum.Crc;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.RecordWriter;
@@ -58,7 +59,8 @@ public final class SnapshotFormat {
     try {
       return CODEC.decode(new RecordReader(bytes, HEAD_BYTES, end - HEAD_BYTES));
     } catch (IOException nonsense) {
-      throw new IOException(source + ": cannot be decoded, " + nonsense.getMessage(), nonsense);
+      throw new IOException(
+          source + ": cannot be decoded, " + Failures.describe(nonsense), nonsense);
     }
   }
 }

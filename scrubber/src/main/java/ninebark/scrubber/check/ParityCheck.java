@@ -27,6 +27,7 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.repair.StripeShards;
 import ninebark.scrubber.scrub.ScrubControl;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -186,7 +187,7 @@ final class ParityCheck implements Worker.Owner, AutoCloseable {
       bytes.increment((double) read);
       control.await(Duration.ofNanos((long) (read / rate * 1e9)));
     } catch (InterruptedIOException closing) {
-      throw new InterruptedException(closing.getMessage());
+      throw new InterruptedException(Failures.describe(closing));
     } catch (IOException offline) {
       LOG.debug("stripe {}: not compared, a disk does not respond", stripe, offline);
     }

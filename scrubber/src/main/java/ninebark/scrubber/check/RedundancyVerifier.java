@@ -26,6 +26,7 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
@@ -326,7 +327,7 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
     try {
       return lookup.missing(group, seen);
     } catch (InterruptedIOException stop) {
-      throw new InterruptedException(stop.getMessage());
+      throw new InterruptedException(Failures.describe(stop));
     }
   }
 

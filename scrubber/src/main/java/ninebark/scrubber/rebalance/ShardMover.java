@@ -22,6 +22,7 @@ import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup.ShardMove;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
@@ -132,7 +133,7 @@ final class ShardMover {
           ? new TurnResult.Empty()
           : new TurnResult.Moved();
     } catch (IOException failure) {
-      return new TurnResult.Blocked(failure.toString());
+      return new TurnResult.Blocked(Failures.describe(failure));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return new TurnResult.Moved();

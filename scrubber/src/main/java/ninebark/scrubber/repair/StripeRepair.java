@@ -21,6 +21,7 @@ import ninebark.scrubber.journal.StripeKey;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
@@ -156,7 +157,8 @@ final class StripeRepair {
         }
         return new RepairOutcome.Unreferenced();
       } catch (IOException failure) {
-        return attempted(intact, "its leftover shards cannot be erased: " + failure.getMessage());
+        return attempted(
+            intact, "its leftover shards cannot be erased: " + Failures.describe(failure));
       }
     }
 
@@ -461,7 +463,7 @@ final class StripeRepair {
             try {
               appends.put(shard, append(bytes, shard, until));
             } catch (IOException failure) {
-              problem = Optional.of(failure.getMessage());
+              problem = Optional.of(Failures.describe(failure));
             }
           }
         }
@@ -472,7 +474,7 @@ final class StripeRepair {
             entry.getValue().awaitDurable(until);
             made = made.with(entry.getKey());
           } catch (IOException failure) {
-            problem = Optional.of(failure.getMessage());
+            problem = Optional.of(Failures.describe(failure));
           } finally {
             plan.waitingFor().remove(id);
           }

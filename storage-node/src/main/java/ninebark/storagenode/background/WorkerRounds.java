@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import ninebark.storagenode.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,8 @@ public final class WorkerRounds implements Worker {
       return true;
     } catch (IOException failure) {
       if (!isClosing.getAsBoolean()) {
-        var reason = Objects.requireNonNullElse(failure.getMessage(), "input or output failed");
+        var reason =
+            Objects.requireNonNullElse(Failures.describe(failure), "input or output failed");
         record(reason);
         LOG.warn("{}: failed, and is retried: {}", name, reason);
       }

@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Set;
+import ninebark.storagenode.Failures;
 
 /** Operations on folders, and on small files in them. */
 public final class Folders {
@@ -29,7 +30,7 @@ public final class Folders {
       return Files.getFileStore(folder);
     } catch (IOException unknown) {
       throw new IOException(
-          folder + ": cannot find its file system: " + unknown.getMessage(), unknown);
+          folder + ": cannot find its file system: " + Failures.describe(unknown), unknown);
     }
   }
 

@@ -8,6 +8,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import ninebark.storagenode.Failures;
 
 /**
  * Encodes the records of one class as a field count and the fields. Reflection is used once per
@@ -109,7 +110,7 @@ final class FieldsCodec implements ValueCodec {
     try {
       return (Object) constructor.invokeExact(values);
     } catch (RuntimeException e) {
-      throw new RecordDecodingException(name + ": " + e.getMessage(), e);
+      throw new RecordDecodingException(name + ": " + Failures.describe(e), e);
     } catch (Error e) {
       throw e;
     } catch (Throwable e) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.DateTimeException;
 import java.util.List;
+import ninebark.storagenode.Failures;
 
 /**
  * Encodes records as bytes, in a format derived from their declared types. The bytes contain no
@@ -62,7 +63,7 @@ public final class RecordCodec<T> {
     try {
       return (T) codec.read(from);
     } catch (DateTimeException | ArithmeticException e) {
-      throw new RecordDecodingException(name + ": " + e.getMessage(), e);
+      throw new RecordDecodingException(name + ": " + Failures.describe(e), e);
     }
   }
 

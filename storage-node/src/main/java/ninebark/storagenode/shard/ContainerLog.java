@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.DiskSuspectException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
@@ -623,7 +624,7 @@ final class ContainerLog {
   }
 
   private static Optional<DiskFullException> full(IOException failure) {
-    var message = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
+    var message = Failures.describe(failure).toLowerCase(Locale.ROOT);
     return message.contains("no space left") || message.contains("quota exceeded")
         ? Optional.of(new DiskFullException("the file system is full", failure))
         : Optional.empty();

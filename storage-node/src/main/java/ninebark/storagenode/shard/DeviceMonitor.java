@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.DiskFiles;
 
 /**
@@ -77,9 +78,7 @@ final class DeviceMonitor {
       if (cause instanceof AccessDeniedException) {
         return DiskFault.UNREADABLE;
       }
-      if (String.valueOf(cause.getMessage())
-          .toLowerCase(Locale.ROOT)
-          .contains("read-only file system")) {
+      if (Failures.describe(cause).toLowerCase(Locale.ROOT).contains("read-only file system")) {
         return DiskFault.READ_ONLY;
       }
     }

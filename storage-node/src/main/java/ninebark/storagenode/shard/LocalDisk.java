@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.file.Drive;
 import org.slf4j.Logger;
@@ -162,7 +163,7 @@ final class LocalDisk implements AutoCloseable {
 
   /** Logs each reason once, because a disk may be faulty for weeks. */
   private void report(IOException failure) {
-    var message = String.valueOf(failure.getMessage());
+    var message = Failures.describe(failure);
     if (!message.equals(lastFailure)) {
       LOG.warn("disk {} at {}: {}", location.disk(), drive, message, failure);
       lastFailure = message;

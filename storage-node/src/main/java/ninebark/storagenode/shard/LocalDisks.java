@@ -28,6 +28,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
@@ -548,7 +549,7 @@ public final class LocalDisks implements Disks {
         all.addUnreadable(
             folder,
             fault,
-            fault == DiskFault.UNREADABLE ? "permission denied" : unreadable.getMessage());
+            fault == DiskFault.UNREADABLE ? "permission denied" : Failures.describe(unreadable));
         continue;
       }
       if (!identity.cluster().equals(cluster)) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
@@ -401,6 +402,6 @@ final class RocksShardIndex implements ShardIndex {
   }
 
   private IOException failure(RocksDBException failure) {
-    return new IOException(description + ": " + failure.getMessage(), failure);
+    return new IOException(description + ": " + Failures.describe(failure), failure);
   }
 }

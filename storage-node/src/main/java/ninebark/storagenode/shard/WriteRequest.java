@@ -13,6 +13,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskSuspectException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.trace.StepKind;
@@ -142,7 +143,7 @@ sealed interface WriteRequest {
         case DiskSuspectException suspect ->
             new DiskSuspectException(suspect.getMessage(), suspect);
         case DiskOfflineException offline -> offline;
-        default -> new IOException(cause.getMessage(), cause);
+        default -> new IOException(Failures.describe(cause), cause);
       };
     }
   }

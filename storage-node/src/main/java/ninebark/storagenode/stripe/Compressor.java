@@ -8,6 +8,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Supplier;
 import ninebark.erasure.checksum.Crc;
+import ninebark.storagenode.Failures;
 
 /**
  * Compresses stripes in place, and decompresses their frames.
@@ -135,7 +136,8 @@ final class Compressor {
           zstd.decompressDirectByteBuffer(
               into.asByteBuffer(), 0, plain, frame.asByteBuffer(), 0, (int) frame.byteSize());
     } catch (ZstdException refused) {
-      throw new IOException("frame: cannot be decompressed: " + refused.getMessage(), refused);
+      throw new IOException(
+          "frame: cannot be decompressed: " + Failures.describe(refused), refused);
     }
     if (found != plain) {
       throw new IOException("frame: found " + found + " decompressed bytes, expected " + plain);

@@ -26,6 +26,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
@@ -225,7 +226,7 @@ final class StripeWrite {
     } catch (ExecutionException failure) {
       switch (failure.getCause()) {
         case DiskFullException full -> throw new DiskFullException(full.getMessage(), full);
-        case IOException known -> throw new UnwritableException(known.getMessage(), known);
+        case IOException known -> throw new UnwritableException(Failures.describe(known), known);
         default -> throw new IllegalStateException("could not write a stripe", failure.getCause());
       }
     }

@@ -9,6 +9,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import ninebark.storagenode.Failures;
 
 /** Trust in certificates of given authorities, or of the public ones. */
 public final class AuthorityTrust {
@@ -44,7 +45,7 @@ public final class AuthorityTrust {
     try {
       return of(Pem.certificates(source, authorities));
     } catch (GeneralSecurityException unusable) {
-      throw new IOException(source + ": cannot be used: " + unusable.getMessage(), unusable);
+      throw new IOException(source + ": cannot be used: " + Failures.describe(unusable), unusable);
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import javax.security.auth.x500.X500Principal;
+import ninebark.storagenode.Failures;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -111,7 +112,8 @@ public final class ClusterAuthority {
           ServerKey.readKey(folder.resolve(KEY)),
           CertificateName.cluster(certificate));
     } catch (GeneralSecurityException foreign) {
-      throw new IOException(folder.resolve(CERTIFICATE) + ": " + foreign.getMessage(), foreign);
+      throw new IOException(
+          folder.resolve(CERTIFICATE) + ": " + Failures.describe(foreign), foreign);
     }
   }
 
@@ -218,7 +220,7 @@ public final class ClusterAuthority {
           .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
     } catch (OperatorCreationException | GeneralSecurityException unsupported) {
       throw new CertIOException(
-          "cannot create a certificate: " + unsupported.getMessage(), unsupported);
+          "cannot create a certificate: " + Failures.describe(unsupported), unsupported);
     }
   }
 }

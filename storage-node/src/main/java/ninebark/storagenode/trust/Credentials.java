@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.UUID;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.ReloadedFiles;
 
 /**
@@ -171,7 +172,8 @@ public final class Credentials {
       issued.checkClientTrusted(chain.toArray(X509Certificate[]::new), "EC");
       return new Material(issued, chain, key, name);
     } catch (GeneralSecurityException refused) {
-      throw new IOException(certificateFile + ": cannot be used: " + refused.getMessage(), refused);
+      throw new IOException(
+          certificateFile + ": cannot be used: " + Failures.describe(refused), refused);
     }
   }
 

@@ -13,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trust.ClusterAuthority.Issued;
 
 /** Requests a new node's certificate from a {@link JoinServer}. */
@@ -71,7 +72,7 @@ public final class JoinClient {
       throw new IOException(
           ("cannot get a certificate from %s:%s; if the token was used or has expired, create"
                   + " a new one: %s")
-              .formatted(parsed.host(), parsed.port(), failure.getMessage()),
+              .formatted(parsed.host(), parsed.port(), Failures.describe(failure)),
           failure);
     }
   }

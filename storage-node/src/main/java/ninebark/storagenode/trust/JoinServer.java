@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
+import ninebark.storagenode.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,7 +105,8 @@ public final class JoinServer implements AutoCloseable {
         throw failure;
       }
     } catch (GeneralSecurityException unsupported) {
-      throw new IOException("cannot create a token: " + unsupported.getMessage(), unsupported);
+      throw new IOException(
+          "cannot create a token: " + Failures.describe(unsupported), unsupported);
     }
   }
 
@@ -127,7 +129,7 @@ public final class JoinServer implements AutoCloseable {
     } catch (TimeoutException expired) {
       return Optional.empty();
     } catch (ExecutionException failure) {
-      throw new IOException(failure.getCause().getMessage(), failure.getCause());
+      throw new IOException(Failures.describe(failure.getCause()), failure.getCause());
     }
   }
 

@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.util.Base64;
 import java.util.List;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 
 /** Reads and writes certificates (X.509) and keys (PKCS#8, EC) as text (RFC 7468). */
@@ -54,7 +55,7 @@ final class Pem {
       return found;
     } catch (GeneralSecurityException damaged) {
       throw new IOException(
-          source + ": expected certificates in PEM: " + damaged.getMessage(), damaged);
+          source + ": expected certificates in PEM: " + Failures.describe(damaged), damaged);
     }
   }
 
@@ -66,7 +67,7 @@ final class Pem {
       return generator.generateKeyPair();
     } catch (GeneralSecurityException unsupported) {
       throw new IOException(
-          "this JDK cannot create EC keys: " + unsupported.getMessage(), unsupported);
+          "this JDK cannot create EC keys: " + Failures.describe(unsupported), unsupported);
     }
   }
 

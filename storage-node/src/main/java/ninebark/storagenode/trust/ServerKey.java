@@ -14,6 +14,7 @@ import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import ninebark.storagenode.Failures;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.PEMEncryptedKeyPair;
 import org.bouncycastle.openssl.PEMKeyPair;
@@ -49,7 +50,7 @@ public record ServerKey(List<X509Certificate> chain, PrivateKey key) {
       chain.getFirst().checkValidity();
       return new ServerKey(chain, found);
     } catch (GeneralSecurityException unusable) {
-      throw new IOException(certificate + ": " + unusable.getMessage(), unusable);
+      throw new IOException(certificate + ": " + Failures.describe(unusable), unusable);
     }
   }
 

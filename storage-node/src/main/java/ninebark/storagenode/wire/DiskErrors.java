@@ -5,6 +5,7 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskSuspectException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardMissingException;
 
@@ -25,7 +26,7 @@ final class DiskErrors {
           case DiskTimeoutException _ -> Message.DiskError.TIMEOUT;
           default -> Message.DiskError.OTHER;
         };
-    return new Message.Failed(error, truncate(String.valueOf(failure.getMessage())));
+    return new Message.Failed(error, truncate(Failures.describe(failure)));
   }
 
   static String truncate(String message) {

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.DiskFile;
 
 /**
@@ -99,7 +100,7 @@ final class FrameChannel extends ChannelInboundHandlerAdapter {
     while (deepest.getCause() != null) {
       deepest = deepest.getCause();
     }
-    return deepest.getMessage() == null ? deepest.toString() : deepest.getMessage();
+    return Failures.describe(deepest);
   }
 
   @Override

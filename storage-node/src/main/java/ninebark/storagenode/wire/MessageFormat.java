@@ -2,6 +2,7 @@ package ninebark.storagenode.wire;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.UnknownNameException;
@@ -50,7 +51,7 @@ final class MessageFormat {
       throw unknown;
     } catch (IOException bad) {
       throw new WireFormatException(
-          "frame of kind " + kind + ": cannot be decoded: " + bad.getMessage());
+          "frame of kind " + kind + ": cannot be decoded: " + Failures.describe(bad));
     }
   }
 

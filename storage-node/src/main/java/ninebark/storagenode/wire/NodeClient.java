@@ -26,6 +26,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.trust.ClusterSecurity;
@@ -163,7 +164,7 @@ final class NodeClient implements AutoCloseable {
   }
 
   private void reportFailure(IOException failure) {
-    var reason = String.valueOf(failure.getMessage());
+    var reason = Failures.describe(failure);
     if (!reason.equals(lastFailure) && closing.getCount() > 0) {
       LOG.warn("{} cannot be reached: {}", address, reason);
     }
@@ -216,13 +217,13 @@ final class NodeClient implements AutoCloseable {
             .connect(socket.getHostString(), socket.getPort());
     connecting.await();
     if (!connecting.isSuccess()) {
-      throw new IOException(String.valueOf(connecting.cause().getMessage()), connecting.cause());
+      throw new IOException(Failures.describe(connecting.cause()), connecting.cause());
     }
     try {
       connection.open().get(FrameChannel.OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
       return connection;
     } catch (ExecutionException refused) {
-      throw new IOException(refused.getCause().getMessage(), refused.getCause());
+      throw new IOException(Failures.describe(refused.getCause()), refused.getCause());
     } catch (TimeoutException _) {
       connection.close();
       throw new IOException("the connection was not authenticated in time");

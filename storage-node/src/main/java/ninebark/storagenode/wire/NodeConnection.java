@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -93,7 +94,7 @@ final class NodeConnection implements FrameChannel.Endpoint {
   }
 
   private DiskOfflineException offline(IOException reason) {
-    return new DiskOfflineException(node + " is offline: " + reason.getMessage(), reason);
+    return new DiskOfflineException(node + " is offline: " + Failures.describe(reason), reason);
   }
 
   /** Completes when the peer is authenticated; fails if the connection ends before. */
@@ -105,7 +106,7 @@ final class NodeConnection implements FrameChannel.Endpoint {
   void stayOpen(Duration time) throws IOException, InterruptedException {
     try {
       var reason = closed.get(time.toNanos(), TimeUnit.NANOSECONDS);
-      throw new IOException(reason.getMessage(), reason);
+      throw new IOException(Failures.describe(reason), reason);
     } catch (TimeoutException _) {
       // It is still open.
     } catch (ExecutionException impossible) {

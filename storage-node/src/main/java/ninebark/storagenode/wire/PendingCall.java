@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 
 /**
@@ -107,7 +108,7 @@ final class PendingCall implements FrameReader.Body, ShardAppend {
             (message, failure) ->
                 listener.accept(
                     failure != null
-                        ? Optional.of(new IOException(failure.getMessage(), failure))
+                        ? Optional.of(new IOException(Failures.describe(failure), failure))
                         : message instanceof Message.Failed failed
                             ? Optional.of(DiskErrors.exception(failed, node))
                             : Optional.empty()));
@@ -143,7 +144,7 @@ final class PendingCall implements FrameReader.Body, ShardAppend {
     } catch (ExecutionException failure) {
       // A new exception, so that the stack trace shows the waiting caller and the cause shows the
       // failure.
-      throw new DiskOfflineException(failure.getCause().getMessage(), failure.getCause());
+      throw new DiskOfflineException(Failures.describe(failure.getCause()), failure.getCause());
     }
   }
 

@@ -251,7 +251,7 @@ final class ServerConnection implements FrameChannel.Endpoint {
         LOG.error("internal error in a request of {}", frames.peer(), bug);
         reply(
             header.requestId(),
-            new Message.Failed(Message.DiskError.OTHER, "internal error: " + bug));
+            new Message.Failed(Message.DiskError.OTHER, "internal error, see the node's log"));
       } finally {
         body.ifPresent(ByteBuf::release);
         if (!sending) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trace.Tracer;
 import ninebark.storagenode.trust.ClusterSecurity;
 import ninebark.storagenode.trust.ProcessRole;
@@ -118,7 +119,7 @@ public final class WireServer implements AutoCloseable {
     if (!bound.isSuccess()) {
       stopThreads();
       throw new IOException(
-          "cannot listen on " + AddressText.of(listen) + ": " + bound.cause().getMessage(),
+          "cannot listen on " + AddressText.of(listen) + ": " + Failures.describe(bound.cause()),
           bound.cause());
     }
     listener = bound.channel();

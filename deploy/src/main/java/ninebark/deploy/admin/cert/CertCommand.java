@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.setup.config.HostPort;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trust.CertificateName;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.Credentials;
@@ -82,7 +83,7 @@ public final class CertCommand extends CommandGroup {
           "certificate %s, valid until %s%nkey         %s%n"
               .formatted(issued.certificate(), issued.notAfter(), issued.key()));
     } catch (IllegalArgumentException invalid) {
-      throw invalid(invalid.getMessage());
+      throw invalid(Failures.describe(invalid));
     }
   }
 
@@ -126,7 +127,7 @@ public final class CertCommand extends CommandGroup {
               holder.hosts(),
               validity);
     } catch (IllegalArgumentException invalid) {
-      throw invalid(invalid.getMessage());
+      throw invalid(Failures.describe(invalid));
     }
     try (var invitation =
         JoinServer.open(authority, invitee, address, Duration.ofMinutes(minutes))) {
@@ -161,7 +162,7 @@ public final class CertCommand extends CommandGroup {
               .formatted(
                   out.resolve("ca.pem"), issued.certificate(), issued.notAfter(), issued.key()));
     } catch (IllegalArgumentException invalid) {
-      throw invalid(invalid.getMessage());
+      throw invalid(Failures.describe(invalid));
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.UUID;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.client.ClientKey;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,7 +117,7 @@ public record LocalServer(
           Path.of(value(lines, "root-key")));
     } catch (IllegalArgumentException damaged) {
       throw new IOException(
-          file + ": " + damaged.getMessage() + "; restart the server, which writes it again",
+          file + ": " + Failures.describe(damaged) + "; restart the server, which writes it again",
           damaged);
     }
   }

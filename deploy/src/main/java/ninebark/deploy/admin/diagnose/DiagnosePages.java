@@ -22,6 +22,7 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.admin.AdminPage;
 import ninebark.gateway.services.admin.AdminPage.Request;
 import ninebark.gateway.services.admin.AdminPage.Response;
+import ninebark.storagenode.Failures;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -119,7 +120,7 @@ public record DiagnosePages(
               try {
                 return page.handler().handle(new Request(QueryParameters.NONE, "")).text();
               } catch (IOException | RuntimeException unavailable) {
-                return "not available: " + unavailable + "\n";
+                return "not available: " + Failures.describe(unavailable) + "\n";
               }
             })
         .orElseThrow(() -> new IllegalStateException("no page " + path));

@@ -28,6 +28,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
@@ -149,7 +150,7 @@ public record DiskPages(
           joining.find(
               map.refresh(), request.parameter(WHERE).orElse(""), request.parameter(ADDRESS));
     } catch (IOException none) {
-      return Response.error(409, none.getMessage());
+      return Response.error(409, Failures.describe(none));
     }
     return change(now -> Relocation.add(now, found.disks(), found.addresses()));
   }

@@ -10,6 +10,7 @@ import ninebark.erasure.durability.Redundancy;
 import ninebark.erasure.durability.RequestPath;
 import ninebark.erasure.durability.ShuffleSharding;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -143,7 +144,7 @@ public final class AvailabilityCommand implements Callable<Integer> {
       return CommandLine.ExitCode.OK;
     } catch (IllegalArgumentException impossible) {
       throw new CommandLine.ParameterException(
-          spec.commandLine(), impossible.getMessage(), impossible);
+          spec.commandLine(), Failures.describe(impossible), impossible);
     }
   }
 

@@ -30,6 +30,7 @@ import ninebark.erasure.durability.RepairBudget;
 import ninebark.erasure.durability.RequestPath;
 import ninebark.erasure.durability.Waterfall;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -144,7 +145,7 @@ public final class DurabilityCommand implements Callable<Integer> {
       return CommandLine.ExitCode.OK;
     } catch (IllegalArgumentException impossible) {
       throw new CommandLine.ParameterException(
-          spec.commandLine(), impossible.getMessage(), impossible);
+          spec.commandLine(), Failures.describe(impossible), impossible);
     }
   }
 
@@ -311,7 +312,7 @@ public final class DurabilityCommand implements Callable<Integer> {
       out.flush();
       return CommandLine.ExitCode.OK;
     } catch (IllegalArgumentException impossible) {
-      throw new CommandLine.ParameterException(compare, impossible.getMessage(), impossible);
+      throw new CommandLine.ParameterException(compare, Failures.describe(impossible), impossible);
     }
   }
 

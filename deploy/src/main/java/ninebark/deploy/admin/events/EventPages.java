@@ -28,6 +28,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
+import ninebark.storagenode.Failures;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -85,7 +86,7 @@ public record EventPages(
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");
     } catch (IOException | IllegalArgumentException failed) {
-      return Response.error(409, failed.getMessage());
+      return Response.error(409, Failures.describe(failed));
     }
   }
 
@@ -138,7 +139,7 @@ public record EventPages(
       return Response.error(
           400,
           invalid.getCause() instanceof IllegalArgumentException reason
-              ? reason.getMessage()
+              ? Failures.describe(reason)
               : "the request body is not valid");
     }
   }

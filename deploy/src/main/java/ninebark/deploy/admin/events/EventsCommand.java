@@ -13,6 +13,7 @@ import ninebark.deploy.setup.text.PastMoment;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.notification.EventReplay;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -88,7 +89,7 @@ public final class EventsCommand extends CommandGroup {
               authority,
               Optional.ofNullable(properties).orElse(Map.of()));
     } catch (IllegalArgumentException refused) {
-      throw invalid(refused.getMessage());
+      throw invalid(Failures.describe(refused));
     }
     var document = AdminJson.write(config);
     return server.print(
@@ -152,7 +153,7 @@ public final class EventsCommand extends CommandGroup {
     try {
       begin = PastMoment.parse(from, Instant.now());
     } catch (IllegalArgumentException malformed) {
-      throw invalid("--from: " + malformed.getMessage());
+      throw invalid("--from: " + Failures.describe(malformed));
     }
     long sent = 0;
     var after = Optional.of("");

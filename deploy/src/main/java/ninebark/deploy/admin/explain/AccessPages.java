@@ -10,6 +10,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminPage;
 import ninebark.gateway.services.admin.AdminPage.Request;
 import ninebark.gateway.services.admin.AdminPage.Response;
+import ninebark.storagenode.Failures;
 
 /**
  * The admin pages about rights. {@code GET /explain/access?action=...&bucket=...[&key=...]}
@@ -54,7 +55,7 @@ public final class AccessPages {
               ? LoginView.of(role.get(), logins.explain(role.get(), secret.strip()))
               : DirectoryLoginView.of(user.get(), logins.explainPassword(user.get(), secret)));
     } catch (IllegalArgumentException invalid) {
-      return Response.error(400, invalid.getMessage());
+      return Response.error(400, Failures.describe(invalid));
     }
   }
 
@@ -86,7 +87,7 @@ public final class AccessPages {
                   Optional.empty(),
                   AccessView.permitted(explainer.permitted(access))));
     } catch (IllegalArgumentException invalid) {
-      return Response.error(400, invalid.getMessage());
+      return Response.error(400, Failures.describe(invalid));
     }
   }
 }

@@ -17,6 +17,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDisk;
 
 /** The admin page {@code GET /explain/object?bucket=...&key=...[&version=...]}. */
@@ -61,7 +62,7 @@ public final class ExplainPages {
         case ObjectExplainer.Result.NotFound(var reason) -> Response.error(404, reason);
       };
     } catch (IllegalArgumentException invalidName) {
-      return Response.error(400, invalidName.getMessage());
+      return Response.error(400, Failures.describe(invalidName));
     }
   }
 }

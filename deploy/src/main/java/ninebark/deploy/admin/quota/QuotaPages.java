@@ -19,6 +19,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.metadata.quota.QuotaUse;
+import ninebark.storagenode.Failures;
 
 /**
  * The admin pages about quotas. Threads: safe.
@@ -73,7 +74,7 @@ public record QuotaPages(
     try {
       rate = new Rate(number(request, REQUESTS), number(request, BYTES));
     } catch (IllegalArgumentException invalid) {
-      return Response.error(400, invalid.getMessage());
+      return Response.error(400, Failures.describe(invalid));
     }
     boolean isLimited = rate.requests().isPresent() || rate.bytes().isPresent();
     identities.setRate(target.get(), isLimited ? Optional.of(rate) : Optional.empty());
@@ -119,7 +120,7 @@ public record QuotaPages(
     try {
       quota = new Quota(number(request, BYTES), number(request, OBJECTS));
     } catch (IllegalArgumentException invalid) {
-      return Response.error(400, invalid.getMessage());
+      return Response.error(400, Failures.describe(invalid));
     }
     var bucket = bucket(request);
     if (bucket.isPresent()) {

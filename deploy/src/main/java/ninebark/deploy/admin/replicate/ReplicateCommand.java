@@ -16,6 +16,7 @@ import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.remote.replication.OtherStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.Failures;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -143,7 +144,7 @@ public final class ReplicateCommand extends CommandGroup {
     try {
       return Bandwidth.parse(text);
     } catch (IllegalArgumentException malformed) {
-      throw invalid("--limit: " + malformed.getMessage());
+      throw invalid("--limit: " + Failures.describe(malformed));
     }
   }
 

@@ -26,6 +26,7 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
+import ninebark.storagenode.Failures;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -151,7 +152,7 @@ public record ReplicationPages(
     } catch (S3Exception refused) {
       return refused(bucket.get(), refused.message());
     } catch (IOException failed) {
-      return refused(bucket.get(), failed.getMessage());
+      return refused(bucket.get(), Failures.describe(failed));
     }
   }
 

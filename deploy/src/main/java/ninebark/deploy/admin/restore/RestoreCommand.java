@@ -16,6 +16,7 @@ import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.request.PastBucket;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -180,7 +181,7 @@ public final class RestoreCommand implements Callable<Integer> {
     try {
       return PastMoment.parse(time, now);
     } catch (IllegalArgumentException malformed) {
-      throw invalid("--at: " + malformed.getMessage());
+      throw invalid("--at: " + Failures.describe(malformed));
     }
   }
 

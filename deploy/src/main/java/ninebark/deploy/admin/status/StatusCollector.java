@@ -46,6 +46,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -268,7 +269,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
                           Math.max(0, newestEntry - Math.max(0, one.committedIndex()))))
               .toList());
     } catch (IOException unavailable) {
-      return new Replicas.Unavailable(unavailable.getMessage());
+      return new Replicas.Unavailable(Failures.describe(unavailable));
     }
   }
 

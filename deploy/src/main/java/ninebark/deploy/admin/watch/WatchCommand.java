@@ -21,6 +21,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.protocol.document.S3Event;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -92,7 +93,9 @@ public final class WatchCommand implements Callable<Integer> {
       super(
           file
               + ": the position cannot be saved: "
-              + (cause instanceof NoSuchFileException ? "its folder is missing" : cause),
+              + (cause instanceof NoSuchFileException
+                  ? "its folder is missing"
+                  : Failures.describe(cause)),
           cause);
     }
   }

@@ -20,6 +20,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.units.ByteSize;
 import ninebark.storagenode.units.TimeSpan;
 import tools.jackson.databind.JsonNode;
@@ -191,7 +192,7 @@ final class ConfigReader {
     try {
       return Optional.of(parse(node, text, name, type, path));
     } catch (IllegalArgumentException invalid) {
-      problems.add(at(path) + invalid.getMessage());
+      problems.add(at(path) + Failures.describe(invalid));
       return Optional.empty();
     }
   }
@@ -260,7 +261,7 @@ final class ConfigReader {
               Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new));
       return Optional.of(constructor.newInstance(values));
     } catch (InvocationTargetException refused) {
-      problems.add(at(path) + refused.getCause().getMessage());
+      problems.add(at(path) + Failures.describe(refused.getCause()));
       return Optional.empty();
     } catch (ReflectiveOperationException bug) {
       throw new IllegalStateException(type + " is not a public record", bug);

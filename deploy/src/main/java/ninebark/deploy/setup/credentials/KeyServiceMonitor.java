@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -65,7 +66,7 @@ public final class KeyServiceMonitor implements Worker.Owner, AutoCloseable {
       boolean isOver = !clock.instant().isBefore(end);
       fault =
           Optional.of(
-              refused.getMessage()
+              Failures.describe(refused)
                   + (isOver
                       ? "; all requests are refused since "
                       : "; all requests are refused from ")

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.zip.CRC32C;
 import ninebark.gateway.client.ClientKey;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 
 /**
@@ -117,7 +118,7 @@ public record RootCredentials(String accessKey, String secretKey, Source source)
     try {
       properties.load(new StringReader(text));
     } catch (IllegalArgumentException invalid) {
-      throw new IOException(file + " is corrupt: " + invalid.getMessage(), invalid);
+      throw new IOException(file + " is corrupt: " + Failures.describe(invalid), invalid);
     }
     var access = properties.getProperty("access-key");
     var secret = properties.getProperty("secret-key");

@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PrivateFolder;
 import ninebark.storagenode.shard.LocalDisks;
@@ -191,7 +192,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
       }
       return names.stream().findFirst().map(name -> "other files (" + name + ")");
     } catch (IOException unreadable) {
-      return Optional.of("a folder that cannot be read (" + unreadable.getMessage() + ")");
+      return Optional.of("a folder that cannot be read (" + Failures.describe(unreadable) + ")");
     }
   }
 

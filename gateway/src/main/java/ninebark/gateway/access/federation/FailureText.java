@@ -1,5 +1,7 @@
 package ninebark.gateway.access.federation;
 
+import ninebark.storagenode.Failures;
+
 /** Messages of failures for the log. They may quote a server, so their characters are limited. */
 final class FailureText {
   private static final int MAX_CHARACTERS = 500;
@@ -7,7 +9,7 @@ final class FailureText {
   private FailureText() {}
 
   static String of(Exception failure) {
-    var message = String.valueOf(failure.getMessage()).replaceAll("[^ -~]", "?");
+    var message = Failures.describe(failure).replaceAll("[^ -~]", "?");
     return message.substring(0, Math.min(message.length(), MAX_CHARACTERS));
   }
 }

@@ -28,6 +28,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import ninebark.gateway.access.federation.LoginException.Reason;
 import ninebark.gateway.http.client.AddressRule;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -142,7 +143,7 @@ public final class LdapDirectory {
     try {
       AddressRule.DECLARED.check(url.getHost());
     } catch (IOException refused) {
-      throw new LDAPException(ResultCode.CONNECT_ERROR, refused.getMessage(), refused);
+      throw new LDAPException(ResultCode.CONNECT_ERROR, Failures.describe(refused), refused);
     }
     if (url.getScheme().equals("ldaps")) {
       return new LDAPConnection(tls.getSocketFactory(), options, url.getHost(), url.getPort());

@@ -8,7 +8,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -16,6 +15,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
+import ninebark.storagenode.Failures;
 
 /** Fetches the documents of an identity provider. Threads: one. */
 final class ProviderClient implements AutoCloseable {
@@ -80,8 +80,7 @@ final class ProviderClient implements AutoCloseable {
     } catch (HttpTimeoutException tooSlow) {
       throw new IOException(url + ": no response within " + TIMEOUT.toSeconds() + " s", tooSlow);
     } catch (IOException failed) {
-      throw new IOException(
-          url + ": " + Objects.requireNonNullElse(failed.getMessage(), "no connection"), failed);
+      throw new IOException(url + ": " + Failures.describe(failed), failed);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new IOException(url + ": interrupted", interrupted);

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import ninebark.storagenode.Failures;
 
 /**
  * A declared receiver of notifications outside the store. The first message loads the client
@@ -137,9 +138,7 @@ public final class Destination implements AutoCloseable {
   }
 
   private static IOException failed(Throwable failure) {
-    var reason =
-        Optional.ofNullable(failure.getMessage()).orElse(failure.getClass().getSimpleName());
-    return new IOException(reason, failure);
+    return new IOException(Failures.describe(failure), failure);
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ninebark.gateway.access.StoredDestinations;
+import ninebark.storagenode.Failures;
 import tools.jackson.databind.exc.ValueInstantiationException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -55,7 +56,7 @@ public final class Destinations implements AutoCloseable {
         fields.putObject("properties");
         return new Declaration(
             JSON.treeToValue(fields, DestinationConfig.class),
-            Optional.of(refused.getCause().getMessage() + "; add the destination again"));
+            Optional.of(Failures.describe(refused.getCause()) + "; add the destination again"));
       }
     }
   }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import ninebark.storagenode.Failures;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -81,7 +82,7 @@ final class LimitedKafkaProducer {
       return constructor.newInstance(
           new ProducerConfig(all), null, null, null, null, null, new ApiVersions(), clock);
     } catch (InvocationTargetException failed) {
-      throw new IOException(failed.getCause().getMessage(), failed);
+      throw new IOException(Failures.describe(failed.getCause()), failed);
     } catch (ReflectiveOperationException changed) {
       throw new IOException(UNSUPPORTED, changed);
     }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import ninebark.storagenode.Failures;
 
 /**
  * A subject of NATS that a stream of JetStream stores. The stream drops a message that arrives
@@ -81,7 +82,7 @@ final class NatsSubject implements DestinationClient {
 
   /** Returns a failure that names its cause, if no stream stores the subject. */
   private Exception explained(Exception failure) {
-    return String.valueOf(failure.getMessage()).contains(Status.NO_RESPONDERS_TEXT)
+    return Failures.describe(failure).contains(Status.NO_RESPONDERS_TEXT)
         ? new IOException("no stream of JetStream stores the subject " + subject, failure)
         : failure;
   }

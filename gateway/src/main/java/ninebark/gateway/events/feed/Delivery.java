@@ -2,7 +2,6 @@ package ninebark.gateway.events.feed;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,6 +21,7 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -127,19 +127,13 @@ final class Delivery {
             recipient.name(),
             failed.toString());
       }
-      fail(reason(failed));
+      fail(Failures.describe(failed));
     } catch (RuntimeException bug) {
       LOG.error("{} to {}: internal error", counters.work(), recipient.name(), bug);
       fail("internal error, see the log");
     } finally {
       isRunning = false;
     }
-  }
-
-  private static String reason(IOException failure) {
-    return Optional.ofNullable(failure.getMessage())
-        .orElseGet(
-            () -> failure instanceof ConnectException ? "connection refused" : failure.toString());
   }
 
   /** Increases the pause with each failure; its random part spreads the retries. */

@@ -16,6 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import ninebark.storagenode.Failures;
 
 /**
  * The body of one response on its way to a handler. The JDK's client returns with the head, and the
@@ -162,7 +163,7 @@ final class LimitedBody<T> implements BodyHandler<Void>, BodySubscriber<Void>, A
       throw new HttpTimeoutException(source.getHost() + ": the response did not end in time");
     } catch (ExecutionException failed) {
       throw new IOException(
-          source.getHost() + ": " + failed.getCause().getMessage(), failed.getCause());
+          source.getHost() + ": " + Failures.describe(failed.getCause()), failed.getCause());
     }
   }
 

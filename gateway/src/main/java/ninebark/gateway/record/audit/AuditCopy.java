@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -121,7 +122,7 @@ public final class AuditCopy implements Worker.Owner, AutoCloseable {
       }
       return next.next() > last ? INTERVAL : Duration.ZERO;
     } catch (IOException cause) {
-      var reason = destination + ": " + cause.getMessage();
+      var reason = destination + ": " + Failures.describe(cause);
       if (failure.isEmpty()) {
         LOG.warn("the audit log cannot be copied, and will be later; {}", reason);
       }

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import ninebark.gateway.record.audit.AuditEvent.Decision;
 import ninebark.gateway.record.audit.AuditFiles.Counted;
 import ninebark.gateway.record.audit.AuditFormat.Head;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairShares;
 import ninebark.storagenode.Uninterruptibly;
 import org.slf4j.Logger;
@@ -221,7 +222,7 @@ public final class AuditWriter implements AuditLog, AutoCloseable {
       if (failure.isEmpty()) {
         LOG.error("the audit log cannot be written, events are lost", cause);
       }
-      failure = Optional.of(String.valueOf(cause.getMessage()));
+      failure = Optional.of(Failures.describe(cause));
     }
   }
 

@@ -14,16 +14,17 @@ import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.protocol.request.MigrationHeader;
-import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketCopier.PublicPolicies;
+import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketSetting;
-import ninebark.gateway.remote.copy.Differences;
 import ninebark.gateway.remote.copy.Differences.ComparedKey;
+import ninebark.gateway.remote.copy.Differences;
 import ninebark.gateway.remote.copy.Omission;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
+import ninebark.storagenode.Failures;
 
 /**
  * Copies what the new store lacks. A comparison may miss what clients change while it runs, so the
@@ -250,7 +251,7 @@ public final class Migration {
         return changes;
       } catch (IOException failed) {
         // A later version must not come before this one.
-        report.add(Kind.FAILED, bucket.name(), version, String.valueOf(failed.getMessage()));
+        report.add(Kind.FAILED, bucket.name(), version, Failures.describe(failed));
         return changes;
       }
     }

@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -25,6 +24,7 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.services.minio.MinioApi;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 
@@ -118,7 +118,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
     private static String reason(Exception failed) {
       return failed instanceof S3Client.RefusedException refused
           ? refused.reason()
-          : Objects.requireNonNullElseGet(failed.getMessage(), failed::toString);
+          : Failures.describe(failed);
     }
 
     private String send(String changes) throws IOException, InterruptedException {

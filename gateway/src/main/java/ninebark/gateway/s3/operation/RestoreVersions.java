@@ -49,6 +49,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.Failures;
 
 /**
  * POST /bucket?restore-versions[&amp;prefix=P]: makes the versions that were current at a moment
@@ -122,7 +123,7 @@ record RestoreVersions(Backend backend) implements Operation {
     try {
       return page.get();
     } catch (ExecutionException failed) {
-      throw new IOException(failed.getCause().getMessage(), failed.getCause());
+      throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while versions were listed");

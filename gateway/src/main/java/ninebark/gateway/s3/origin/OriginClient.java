@@ -41,6 +41,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Tag;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
@@ -382,7 +383,7 @@ final class OriginClient {
         }
         return ByteBuffer.wrap(bytes);
       } catch (IOException broken) {
-        throw unavailable(broken.toString());
+        throw unavailable(Failures.describe(broken));
       }
     }
 
@@ -424,7 +425,7 @@ final class OriginClient {
       isOpen = true;
       return response;
     } catch (IOException noResponse) {
-      throw unavailable(noResponse.toString());
+      throw unavailable(Failures.describe(noResponse));
     } finally {
       if (!isOpen) {
         free.release();

@@ -22,6 +22,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.Failures;
 
 /**
  * The targets of each bucket. Replication rules can name only these, because the server sends
@@ -132,7 +133,7 @@ public final class ReplicationTargets {
       tested = test.require(bucket, target);
     } catch (IOException useless) {
       throw S3Error.INVALID_REQUEST.because(
-          "Objects cannot be copied to %s: %s".formatted(target.arn(), useless.getMessage()));
+          "Objects cannot be copied to %s: %s".formatted(target.arn(), Failures.describe(useless)));
     }
     var targets = of(bucket.id());
     targets.removeIf(other -> other.arn().equals(target.arn()));

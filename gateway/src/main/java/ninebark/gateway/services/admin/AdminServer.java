@@ -34,6 +34,7 @@ import ninebark.gateway.record.audit.AuditEvent;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.record.audit.AuditedCall;
+import ninebark.storagenode.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -224,7 +225,8 @@ public final class AdminServer implements HttpService {
       call.setError(refused.error().code());
       response = AdminPage.Response.error(refused.error().status(), refused.message());
     } catch (IOException unavailable) {
-      response = AdminPage.Response.error(503, "not available now: " + unavailable.getMessage());
+      response =
+          AdminPage.Response.error(503, "not available now: " + Failures.describe(unavailable));
     }
     var requestId = RequestIds.next();
     audit(exchange, page, call, requestId, response.status()).ifPresent(pages.audit::add);

@@ -42,6 +42,7 @@ import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.iam.IamApi;
+import ninebark.storagenode.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -221,7 +222,7 @@ public final class Console implements HttpService {
       respond(
           exchange,
           503,
-          new Failure("The store does not respond now: " + unavailable.getMessage()),
+          new Failure("The store does not respond now: " + Failures.describe(unavailable)),
           Headers.EMPTY);
     } catch (RuntimeException | Error unexpected) {
       LOG.error("console: internal error", unexpected);

@@ -14,6 +14,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
+import ninebark.storagenode.Failures;
 
 /**
  * One visit of a browser to {@code /console/openid}: it goes to the provider first, and returns
@@ -50,7 +51,7 @@ record ProviderLogin(
     } catch (S3Exception refused) {
       fail(refused.error().status(), refused.message());
     } catch (IOException unavailable) {
-      fail(503, "The login does not work now: " + unavailable.getMessage());
+      fail(503, "The login does not work now: " + Failures.describe(unavailable));
     }
   }
 

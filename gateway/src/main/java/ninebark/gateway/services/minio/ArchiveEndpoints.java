@@ -20,6 +20,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.minio.MinioArchive.Mapping;
 import ninebark.gateway.services.minio.MinioArchive.ServiceAccount;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
+import ninebark.storagenode.Failures;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -56,7 +57,7 @@ final class ArchiveEndpoints {
     try {
       archive = MinioArchive.read("request body", new ByteArrayInputStream(call.body()));
     } catch (IOException invalid) {
-      throw MinioCall.invalid(invalid.getMessage());
+      throw MinioCall.invalid(Failures.describe(invalid));
     }
     if (!archive.complete().isEmpty()) {
       return describe(new IdentityTransfer(call.identities(), secrets).add(archive.complete()));

@@ -1,0 +1,88 @@
+package ninebark.storagenode;
+
+import java.io.EOFException;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Describes failures to users: in the status, the console, responses and commands' output. */
+public final class Failures {
+  private static final int MAX_CAUSES = 10;
+
+  /** Wrappers and libraries quote their causes so: {@code java.io.IOException: reason}. */
+  private static final Pattern CLASS_NAME =
+      Pattern.compile(
+          "(?<![\\w.$/])(?:[a-z]\\w*+\\.){2,12}+[A-Z][\\w$]*(?:Exception|Error)\\b(?:: )?");
+
+  private Failures() {}
+
+  /** Returns the reason of a failure. It is never empty, and names no Java class. */
+  public static String describe(Throwable failure) {
+    var chain = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    return chain.flatMap(each -> reason(each).stream()).findFirst().orElse("no reason is known");
+  }
+
+  /** Returns nothing if only the cause can explain the failure. */
+  private static Optional<String> reason(Throwable failure) {
+    var message = Objects.requireNonNullElse(failure.getMessage(), "");
+    if (failure.getCause() != null && message.equals(failure.getCause().toString())) {
+      return Optional.empty();
+    }
+    var text = CLASS_NAME.matcher(message).replaceAll("");
+    var reason =
+        switch (failure) {
+          // The JDK's messages of these are only a name, or quote Java code.
+          case FileSystemException file when file.getReason() == null -> text + ofFile(file);
+          case UnknownHostException _ when !text.isEmpty() && !text.contains(" ") ->
+              text + ": unknown host";
+          case CharacterCodingException _ -> "invalid encoding of characters";
+          case NullPointerException _ when text.startsWith("Cannot ") -> "internal error";
+          case ClassCastException _, NoClassDefFoundError _ -> "internal error";
+          case OutOfMemoryError _ -> "out of memory: " + text;
+          default -> text.isBlank() ? withoutMessage(failure) : text;
+        };
+    return Optional.of(reason).filter(found -> !found.isEmpty());
+  }
+
+  private static String ofFile(FileSystemException failure) {
+    return switch (failure) {
+      case NoSuchFileException _ -> ": found no such file";
+      case AccessDeniedException _ -> ": permission denied";
+      case FileAlreadyExistsException _ -> ": exists already";
+      case DirectoryNotEmptyException _ -> ": the folder is not empty";
+      case NotDirectoryException _ -> ": not a folder";
+      default -> "";
+    };
+  }
+
+  private static String withoutMessage(Throwable failure) {
+    return switch (failure) {
+      case UnresolvedAddressException _, UnknownHostException _ -> "unknown host";
+      case ConnectException _ ->
+          failure.getCause() instanceof UnresolvedAddressException
+              ? "unknown host"
+              : "connection refused";
+      case TimeoutException _, SocketTimeoutException _ -> "timed out";
+      case InterruptedException _, InterruptedIOException _ -> "interrupted";
+      case ClosedChannelException _ -> "the connection or file is closed";
+      case EOFException _ -> "the data ends too early";
+      case RuntimeException _ when failure.getCause() == null -> "internal error";
+      default -> "";
+    };
+  }
+}
