@@ -13,7 +13,22 @@ import ninebark.storagenode.StripeId;
  * completed before the query began.
  */
 public sealed interface Query<R> {
-  record FindBucket(BucketName name) implements Query<Optional<Bucket>> {}
+  /** A query that the root partition answers, unless it is sent to a certain partition. */
+  sealed interface OfRoot<R> extends Query<R> {}
+
+  /** A query about the replica that receives it, which need not be the leader. */
+  sealed interface OfReplica<R> extends Query<R> {}
+
+  /** A query that the partition of one key answers. */
+  sealed interface OfKey<R> extends Query<R> {}
+
+  /** A listing, which the partitions of a range of keys answer in turn. */
+  sealed interface OfRange<R> extends Query<R> {}
+
+  /** A query to which each partition may contribute. */
+  sealed interface OfAllPartitions<R> extends Query<R> {}
+
+  record FindBucket(BucketName name) implements OfRoot<Optional<Bucket>> {}
 
   /**
    * Returns what every request needs to be authenticated and authorized.
@@ -22,7 +37,7 @@ public sealed interface Query<R> {
    *     adds the object if the request reads it, which saves a second query
    */
   record ReadAccessState(Optional<BucketName> bucket, Optional<RequestedObject> object)
-      implements Query<AccessState> {
+      implements OfRoot<AccessState> {
     public ReadAccessState(Optional<BucketName> bucket) {
       this(bucket, Optional.empty());
     }
@@ -89,7 +104,7 @@ public sealed interface Query<R> {
   record FoundObject(ObjectInfo info, Optional<Content> content) {}
 
   /** Returns the identities that changed after an epoch, each in its newest state. */
-  record ListIdentityChanges(long afterEpoch, int limit) implements Query<IdentityChanges> {}
+  record ListIdentityChanges(long afterEpoch, int limit) implements OfRoot<IdentityChanges> {}
 
   /**
    * @param changes in the order of their epochs
@@ -108,19 +123,19 @@ public sealed interface Query<R> {
 
   /** Returns buckets of an owner, sorted by name. */
   record ListBuckets(AccountId owner, String prefix, String after, int limit)
-      implements Query<List<Bucket>> {}
+      implements OfRoot<List<Bucket>> {}
 
-  record ReadDocument(BucketId bucket, DocumentName name) implements Query<Optional<String>> {}
+  record ReadDocument(BucketId bucket, DocumentName name) implements OfRoot<Optional<String>> {}
 
   record HeadObject(BucketId bucket, ObjectKey key, VersionSelector version)
-      implements Query<Lookup<ObjectInfo>> {
+      implements OfKey<Lookup<ObjectInfo>> {
     public HeadObject(BucketId bucket, ObjectKey key) {
       this(bucket, key, VersionSelector.CURRENT);
     }
   }
 
   record ReadObject(BucketId bucket, ObjectKey key, VersionSelector version)
-      implements Query<Lookup<StoredObject>> {
+      implements OfKey<Lookup<StoredObject>> {
     public ReadObject(BucketId bucket, ObjectKey key) {
       this(bucket, key, VersionSelector.CURRENT);
     }
@@ -133,7 +148,7 @@ public sealed interface Query<R> {
    * @param versions at least one
    */
   record ReadVersions(BucketId bucket, List<VersionName> versions)
-      implements Query<List<Lookup<StoredObject>>> {
+      implements OfKey<List<Lookup<StoredObject>>> {
     public ReadVersions {
       versions = List.copyOf(versions);
     }
@@ -184,7 +199,7 @@ public sealed interface Query<R> {
       String delimiter,
       Optional<VersionListing.Position> after,
       int limit)
-      implements Query<VersionListing> {}
+      implements OfRange<VersionListing> {}
 
   /**
    * Lists the keys whose object is another one than at a moment.
@@ -199,7 +214,7 @@ public sealed interface Query<R> {
       Instant moment,
       Optional<VersionListing.Position> after,
       int limit)
-      implements Query<ChangedObjects> {}
+      implements OfRange<ChangedObjects> {}
 
   /**
    * Lists all versions and delete markers with the properties that lifecycle rules evaluate.
@@ -208,7 +223,7 @@ public sealed interface Query<R> {
    */
   record ListLifecycleCandidates(
       BucketId bucket, String prefix, Optional<LifecycleCandidatePage.Position> after, int limit)
-      implements Query<LifecycleCandidatePage> {}
+      implements OfRange<LifecycleCandidatePage> {}
 
   /**
    * Lists the buckets of all owners that have this document, by id.
@@ -216,30 +231,31 @@ public sealed interface Query<R> {
    * @param after the listing continues after this bucket
    */
   record ListBucketsWithDocument(DocumentName document, Optional<BucketId> after, int limit)
-      implements Query<List<Bucket>> {}
+      implements OfRoot<List<Bucket>> {}
 
   /**
    * Lists the buckets that have or had versions of INTELLIGENT_TIERING, by id.
    *
    * @param after the listing continues after this bucket
    */
-  record ListTieredBuckets(Optional<BucketId> after, int limit) implements Query<List<Bucket>> {}
+  record ListTieredBuckets(Optional<BucketId> after, int limit)
+      implements OfAllPartitions<List<Bucket>> {}
 
   /**
    * Lists the buckets of all owners, by id.
    *
    * @param from the first bucket
    */
-  record ListAllBuckets(BucketId from, int limit) implements Query<List<Bucket>> {}
+  record ListAllBuckets(BucketId from, int limit) implements OfRoot<List<Bucket>> {}
 
   /** Returns the newest re-encoding of each storage class. */
-  record ListReencodings() implements Query<List<Reencoding>> {}
+  record ListReencodings() implements OfRoot<List<Reencoding>> {}
 
   /** Returns the progress of the newest lifecycle pass of a bucket; empty if there was none. */
-  record FindLifecycleProgress(BucketId bucket) implements Query<Optional<LifecycleProgress>> {}
+  record FindLifecycleProgress(BucketId bucket) implements OfRoot<Optional<LifecycleProgress>> {}
 
   record ReadAnnotation(BucketId bucket, ObjectKey key, VersionSelector version, String name)
-      implements Query<Lookup<Optional<Annotation>>> {}
+      implements OfKey<Lookup<Optional<Annotation>>> {}
 
   record Annotation(VersionId version, AnnotationInfo info, Content content) {}
 
@@ -251,7 +267,7 @@ public sealed interface Query<R> {
       String prefix,
       String after,
       int limit)
-      implements Query<Lookup<AnnotationListing>> {}
+      implements OfKey<Lookup<AnnotationListing>> {}
 
   record AnnotationListing(VersionId version, List<AnnotationInfo> annotations, boolean truncated) {
     public AnnotationListing {
@@ -264,41 +280,41 @@ public sealed interface Query<R> {
    * GetObjectAttributes.
    */
   record ListStoredParts(Content.Parts content, int after, int limit)
-      implements Query<List<PartInfo>> {}
+      implements OfKey<List<PartInfo>> {}
 
   /**
    * Returns the parts of {@link Content.Parts} in order, beginning with the one that contains byte
    * {@code offset}.
    */
   record ReadParts(Content.Parts content, long offset, int limit)
-      implements Query<List<StoredPart>> {}
+      implements OfKey<List<StoredPart>> {}
 
   /** Returns the part with this number, for {@code partNumber=}. */
-  record ReadPart(Content.Parts content, int number) implements Query<Optional<StoredPart>> {}
+  record ReadPart(Content.Parts content, int number) implements OfKey<Optional<StoredPart>> {}
 
   /**
    * @param delimiter empty for none
    * @param after the listing continues after this key or common prefix; empty for none
    */
   record ListObjects(BucketId bucket, String prefix, String delimiter, String after, int limit)
-      implements Query<Listing> {}
+      implements OfRange<Listing> {}
 
   /**
    * Returns those of these keys that have neither an object nor a delete marker, so that the
    * bucket's {@linkplain Bucket#hasOrigin origin} has their objects; none if it has no origin.
    */
-  record FindMissingKeys(BucketId bucket, List<ObjectKey> keys) implements Query<List<ObjectKey>> {
+  record FindMissingKeys(BucketId bucket, List<ObjectKey> keys) implements OfRoot<List<ObjectKey>> {
     public FindMissingKeys {
       keys = List.copyOf(keys);
     }
   }
 
   record FindUpload(BucketId bucket, ObjectKey key, UploadId upload)
-      implements Query<Optional<Upload>> {}
+      implements OfKey<Optional<Upload>> {}
 
   /** Returns the reply to a completed upload, while it is kept. */
   record FindCompletedUpload(BucketId bucket, ObjectKey key, UploadId upload)
-      implements Query<Optional<Reply.CompleteUpload.Completed>> {}
+      implements OfKey<Optional<Reply.CompleteUpload.Completed>> {}
 
   /**
    * Lists open uploads by key, then by id; {@code afterUpload} only applies to {@code afterKey}.
@@ -310,7 +326,7 @@ public sealed interface Query<R> {
       String afterKey,
       Optional<UploadId> afterUpload,
       int limit)
-      implements Query<UploadListing> {}
+      implements OfRange<UploadListing> {}
 
   record UploadListing(
       List<Upload> uploads,
@@ -321,15 +337,15 @@ public sealed interface Query<R> {
 
   /** Lists the parts with a number above {@code after}, in order. */
   record ListParts(BucketId bucket, ObjectKey key, UploadId upload, int after, int limit)
-      implements Query<List<PartInfo>> {}
+      implements OfKey<List<PartInfo>> {}
 
-  record CountObjects(BucketId bucket) implements Query<Count> {}
+  record CountObjects(BucketId bucket) implements OfAllPartitions<Count> {}
 
   /** Returns what counts for the bucket's {@link Quota}. */
-  record MeasureUse(BucketId bucket) implements Query<Count> {}
+  record MeasureUse(BucketId bucket) implements OfAllPartitions<Count> {}
 
   /** Returns the same for all buckets of an account together, and its quota. */
-  record MeasureAccount(AccountId account) implements Query<AccountUse> {}
+  record MeasureAccount(AccountId account) implements OfAllPartitions<AccountUse> {}
 
   /**
    * Returns the excess of a new object or part of this length. Empty if it replaces one, because
@@ -338,7 +354,7 @@ public sealed interface Query<R> {
    * @param part empty for an object
    */
   record CheckQuota(BucketId bucket, ObjectKey key, Optional<PartOfUpload> part, long length)
-      implements Query<Optional<Quota.Excess>> {}
+      implements OfAllPartitions<Optional<Quota.Excess>> {}
 
   record PartOfUpload(UploadId upload, int number) {}
 
@@ -360,7 +376,7 @@ public sealed interface Query<R> {
    * @param limit the most rows to read
    */
   record MeasureHeader(BucketId bucket, String header, Optional<RowPosition> from, int limit)
-      implements Query<HeaderUse> {}
+      implements OfAllPartitions<HeaderUse> {}
 
   /**
    * @param resumeFrom position of the next page; empty at the end
@@ -380,12 +396,12 @@ public sealed interface Query<R> {
   record RowPosition(boolean isCurrent, byte[] row) {}
 
   /** Returns the reports whose names have this prefix, sorted by name. */
-  record ListReports(String prefix) implements Query<List<Report>> {}
+  record ListReports(String prefix) implements OfRoot<List<Report>> {}
 
-  record ReadClusterMap() implements Query<Optional<ClusterMap>> {}
+  record ReadClusterMap() implements OfRoot<Optional<ClusterMap>> {}
 
   /** Returns the cluster map if its epoch is higher than this one. Processes ask all the time. */
-  record ReadNewerClusterMap(long epoch) implements Query<Optional<ClusterMap>> {}
+  record ReadNewerClusterMap(long epoch) implements OfRoot<Optional<ClusterMap>> {}
 
   /**
    * Lists garbage older than {@code beforeMillis}, oldest first.
@@ -393,27 +409,28 @@ public sealed interface Query<R> {
    * @param after leaves out older garbage up to this one, and all parts of the same content
    */
   record ListGarbage(Optional<GarbageId> after, long beforeMillis, int limit)
-      implements Query<List<Garbage>> {
+      implements OfAllPartitions<List<Garbage>> {
     public ListGarbage(long beforeMillis, int limit) {
       this(Optional.empty(), beforeMillis, limit);
     }
   }
 
   /** Returns the size of the garbage queue. */
-  record CountGarbage() implements Query<Count> {}
+  record CountGarbage() implements OfAllPartitions<Count> {}
 
   /** Returns those of these stripes that the index references, including the garbage queue. */
-  record FindKnownStripes(List<StripeId> stripes) implements Query<List<StripeId>> {}
+  record FindKnownStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}
 
   /** Returns those of these stripes that more than one row references. */
-  record FindSharedStripes(List<StripeId> stripes) implements Query<List<StripeId>> {}
+  record FindSharedStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}
 
   /**
    * Lists all references to extents from a position on, in the order of {@link ExtentReference}.
    *
    * @param limit maximum number of rows to read; rows without extents are omitted
    */
-  record ListReferences(ReferencePosition from, int limit) implements Query<ReferencePage> {}
+  record ListReferences(ReferencePosition from, int limit)
+      implements OfAllPartitions<ReferencePage> {}
 
   /**
    * @param resumeFrom position for the next page; empty at the end
@@ -430,16 +447,17 @@ public sealed interface Query<R> {
    *
    * @param after the listing continues after this bucket
    */
-  record ListFeeds(Optional<BucketId> after, int limit) implements Query<List<ChangeFeed>> {}
+  record ListFeeds(Optional<BucketId> after, int limit)
+      implements OfAllPartitions<List<ChangeFeed>> {}
 
   /**
    * Returns the change feeds of a bucket in the order of their keys, after that of the first
    * partition. If a feed has changes that follow a split, the new partition's feed is there too.
    */
-  record FindFeeds(BucketId bucket) implements Query<List<ChangeFeed>> {}
+  record FindFeeds(BucketId bucket) implements OfAllPartitions<List<ChangeFeed>> {}
 
   /** Returns the change feed with the changes of this key, if the bucket has one. */
-  record FindFeed(BucketId bucket, ObjectKey key) implements Query<Optional<ChangeFeed>> {}
+  record FindFeed(BucketId bucket, ObjectKey key) implements OfKey<Optional<ChangeFeed>> {}
 
   /**
    * Lists the changes of a feed in their order, those after this number. They may include some that
@@ -448,37 +466,37 @@ public sealed interface Query<R> {
    * @param partition number of the partition with the feed
    */
   record ListChanges(long partition, BucketId bucket, long after, int limit)
-      implements Query<List<Change>> {}
+      implements OfAllPartitions<List<Change>> {}
 
-  record ReadGcWatermark() implements Query<Long> {}
+  record ReadGcWatermark() implements OfRoot<Long> {}
 
   /** Returns the GC watermark that all partitions have reached: none accepts an older stripe. */
-  record ReadLowestGcWatermark() implements Query<Long> {}
+  record ReadLowestGcWatermark() implements OfAllPartitions<Long> {}
 
   /** Counts the partitions that still have rows of others after a split. */
-  record CountUntrimmedPartitions() implements Query<Long> {}
+  record CountUntrimmedPartitions() implements OfAllPartitions<Long> {}
 
   /** Lists renames to other partitions that began before this moment and are not finished. */
-  record ListTransfers(long beforeMillis) implements Query<List<Transfer>> {}
+  record ListTransfers(long beforeMillis) implements OfAllPartitions<List<Transfer>> {}
 
   /** Returns the range of the queried partition. */
-  record ReadPartitionBounds() implements Query<PartitionBounds> {}
+  record ReadPartitionBounds() implements OfRoot<PartitionBounds> {}
 
   /**
    * Returns the rows of a partition that has ended, for {@link Command.TakePartition}; empty if it
    * has not.
    */
-  record ReadEndedPartition() implements Query<Optional<byte[]>> {}
+  record ReadEndedPartition() implements OfRoot<Optional<byte[]>> {}
 
   /** Returns the size and load of the queried partition. */
-  record MeasurePartition() implements Query<PartitionUse> {}
+  record MeasurePartition() implements OfRoot<PartitionUse> {}
 
   /**
    * Returns the key at which a split would halve the queried partition; empty if it has only one.
    *
    * @param byLoad true to halve the requests instead of the bytes
    */
-  record FindMiddle(boolean byLoad) implements Query<Optional<KeyPosition>> {}
+  record FindMiddle(boolean byLoad) implements OfRoot<Optional<KeyPosition>> {}
 
   /**
    * Executes a query on one partition. The result may show sources of unfinished renames.
@@ -486,7 +504,7 @@ public sealed interface Query<R> {
    * @param query as {@code QueryFormat} writes it
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record OfPartition(byte[] query) implements Query<Share> {}
+  record OfPartition(byte[] query) implements OfRoot<Share> {}
 
   /**
    * The contribution of one partition to the result of a query.
@@ -499,25 +517,25 @@ public sealed interface Query<R> {
   record Share(byte[] response, Optional<Partition> next) {}
 
   /** Returns the clock that dates everything stored. */
-  record ReadClock() implements Query<ClusterClock> {}
+  record ReadClock() implements OfRoot<ClusterClock> {}
 
   /** Returns the commands that the state machine of one partition failed to apply. */
-  record ReadFailedCommands() implements Query<FailedCommands> {}
+  record ReadFailedCommands() implements OfRoot<FailedCommands> {}
 
   /** Returns the feature level that all replicas are known to support. */
-  record ReadFeatureLevel() implements Query<Long> {}
+  record ReadFeatureLevel() implements OfRoot<Long> {}
 
   /** Returns the feature level of the queried replica, which need not lead. */
-  record ReadReplicaFeatureLevel() implements Query<Long> {}
+  record ReadReplicaFeatureLevel() implements OfReplica<Long> {}
 
   /**
    * Returns the bytes that the queried replica's device can store before its reserve is reached.
    */
-  record ReadReplicaFreeSpace() implements Query<Long> {}
+  record ReadReplicaFreeSpace() implements OfReplica<Long> {}
 
   /** Returns the number of further partitions for which the queried replica's server has memory. */
-  record ReadReplicaRoom() implements Query<Long> {}
+  record ReadReplicaRoom() implements OfReplica<Long> {}
 
   /** Returns the AZ in the queried replica's own configuration. */
-  record ReadReplicaAz() implements Query<String> {}
+  record ReadReplicaAz() implements OfReplica<String> {}
 }

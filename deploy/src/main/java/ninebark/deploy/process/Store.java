@@ -27,7 +27,6 @@ import ninebark.erasure.Codecs;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.SelfRepairingIndex;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.wire.StorageNodes;
 
 /**

@@ -106,7 +106,10 @@ final class LifecyclePass {
                   TransitionWorker.Result.Responded(Reply.Transition.NoSuchBucket()) ->
                   Effect.STALE;
               case TransitionWorker.Result.Responded _ -> Effect.REFUSED;
-              default -> Effect.FAILED;
+              case TransitionWorker.Result.Unchanged _,
+                  TransitionWorker.Result.TooLarge _,
+                  TransitionWorker.Result.Failed _ ->
+                  Effect.FAILED;
             };
       };
     }

@@ -51,7 +51,8 @@ public final class QueryResponseFormat {
 
   private static Type resultType(Query<?> query) {
     for (var declared : query.getClass().getGenericInterfaces()) {
-      if (declared instanceof ParameterizedType generic && generic.getRawType() == Query.class) {
+      if (declared instanceof ParameterizedType generic
+          && Query.class.isAssignableFrom((Class<?>) generic.getRawType())) {
         return generic.getActualTypeArguments()[0];
       }
     }

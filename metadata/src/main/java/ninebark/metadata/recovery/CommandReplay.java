@@ -175,9 +175,13 @@ final class CommandReplay {
             case Command.PutAnnotation put -> annotation(put, content);
             case Command.CreateUpload create -> upload(create);
             case Command.PutPart put -> part(put, content);
-            case Command<?> other ->
+            case Command.Keyspace<?> _,
+                Command.Root<?> _,
+                Command.Requested _,
+                Command.InPartition _,
+                Command.Transferred _ ->
                 throw new IllegalStateException(
-                    "recovery record: unexpected command " + other.getClass());
+                    "recovery record: found a command that stores nothing");
           };
       if (last instanceof Result.Refused) {
         return last;

@@ -108,7 +108,12 @@ public final class RecoveryRecordFormat {
               create.tags(),
               List.of(),
               create.lock());
-      case Command<?> other -> other;
+      case Command.Keyspace<?> _,
+          Command.Root<?> _,
+          Command.Requested _,
+          Command.InPartition _,
+          Command.Transferred _ ->
+          command;
     };
   }
 
@@ -144,9 +149,13 @@ public final class RecoveryRecordFormat {
             case Command.CreateUpload create -> create;
             case Command.CreateBucket create -> create;
             case Command.SetVersioning set -> set;
-            case Command<?> other ->
+            case Command.Keyspace<?> _,
+                Command.Root<?> _,
+                Command.Requested _,
+                Command.InPartition _,
+                Command.Transferred _ ->
                 throw new DamagedRowException(
-                    "recovery record: found the command " + other.getClass().getSimpleName());
+                    "recovery record: found a command that stores nothing");
           });
     }
     return commands;

@@ -158,7 +158,20 @@ final class ChangeRows {
             switch (each) {
               case Command.CopyObject _, Command.RenameObject _ -> Change.Kind.COPY;
               case Command.CompleteUpload _ -> Change.Kind.COMPLETE_UPLOAD;
-              default -> requester.map(Requester::creates).orElse(Change.Kind.PUT);
+              case Command.PutObject _,
+                  Command.DeleteObject _,
+                  Command.ImportDeleteMarker _,
+                  Command.BeginTransfer _,
+                  Command.EndTransfer _,
+                  Command.VersionChange _,
+                  Command.CreateUpload _,
+                  Command.PutPart _,
+                  Command.AbortUpload _,
+                  Command.Expire _,
+                  Command.RestoreObject _,
+                  Command.RecordAccess _,
+                  Command.Transition _ ->
+                  requester.map(Requester::creates).orElse(Change.Kind.PUT);
             });
   }
 
@@ -222,7 +235,20 @@ final class ChangeRows {
               .map(Command.TierChange::to)
               .filter(AccessTier::isArchive)
               .map(tier -> new Happened(Change.Kind.ARCHIVE, new Change.Detail.Archived(tier)));
-      default -> Optional.empty();
+      case Command.PutObject _,
+          Command.DeleteObject _,
+          Command.ImportDeleteMarker _,
+          Command.CopyObject _,
+          Command.RenameObject _,
+          Command.BeginTransfer _,
+          Command.EndTransfer _,
+          Command.CreateUpload _,
+          Command.PutPart _,
+          Command.CompleteUpload _,
+          Command.AbortUpload _,
+          Command.Expire _,
+          Command.RecordAccess _ ->
+          Optional.empty();
     };
   }
 

@@ -104,7 +104,7 @@ final class KeyspaceState {
       case Command.Requested(var _, var _, var inner) -> outdated(inner, bucketEpoch);
       case Command.Transferred(var _, var _, var inner) -> outdated(inner, bucketEpoch);
       case Command.Keyspace<?> each -> PartitionState.outdated(batch, each, bucketEpoch);
-      default ->
+      case Command.Root<?> _, Command.InPartition _ ->
           throw new IllegalStateException("only commands of the keyspace are for partitions");
     };
   }

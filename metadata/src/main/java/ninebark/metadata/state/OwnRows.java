@@ -89,7 +89,12 @@ public final class OwnRows implements Rows {
       }
       case Query.MeasureUse(var bucket) -> (R) BucketUse.contribution(rows, bucket).total();
       case Query.MeasureHeader _ -> new QueryEvaluator(this).evaluate(query);
-      default -> new QueryEvaluator(rows).evaluate(query);
+      case Query.OfRoot<?> _,
+          Query.OfReplica<?> _,
+          Query.OfKey<?> _,
+          Query.OfRange<?> _,
+          Query.OfAllPartitions<?> _ ->
+          new QueryEvaluator(rows).evaluate(query);
     };
   }
 
@@ -156,7 +161,17 @@ public final class OwnRows implements Rows {
   private static boolean isSortedByKey(Family family) {
     return switch (family) {
       case OBJECTS, VERSIONS, VERSION_IDS, UPLOADS -> true;
-      default -> false;
+      case SYSTEM,
+          BUCKETS,
+          ANNOTATIONS,
+          CONTENTS,
+          PARTS,
+          COMPLETED,
+          GARBAGE,
+          CHANGES,
+          STRIPES,
+          COUNTERS ->
+          false;
     };
   }
 

@@ -71,7 +71,12 @@ public record QueryEvaluator(Rows rows) {
           Query.ReadFailedCommands _,
           Query.ReadFeatureLevel _ ->
           true;
-      default -> false;
+      case Query.OfRoot<?> _,
+          Query.OfReplica<?> _,
+          Query.OfKey<?> _,
+          Query.OfRange<?> _,
+          Query.OfAllPartitions<?> _ ->
+          false;
     };
   }
 

@@ -31,34 +31,7 @@ public sealed interface QueryScope {
 
   static QueryScope of(Query<?> query) {
     return switch (query) {
-      case Query.FindBucket _,
-          Query.ReadAccessState _,
-          Query.ListIdentityChanges _,
-          Query.ListBuckets _,
-          Query.ReadDocument _,
-          Query.ListBucketsWithDocument _,
-          Query.ListAllBuckets _,
-          Query.ListReencodings _,
-          Query.FindLifecycleProgress _,
-          Query.ListReports _,
-          Query.ReadClusterMap _,
-          Query.ReadNewerClusterMap _,
-          Query.ReadGcWatermark _,
-          Query.ReadPartitionBounds _,
-          Query.ReadEndedPartition _,
-          Query.MeasurePartition _,
-          Query.FindMiddle _,
-          Query.ReadClock _,
-          Query.ReadFailedCommands _,
-          Query.ReadFeatureLevel _,
-          Query.ReadReplicaFeatureLevel _,
-          Query.ReadReplicaFreeSpace _,
-          Query.ReadReplicaRoom _,
-          Query.ReadReplicaAz _,
-          Query.OfPartition _ ->
-          new Root();
-      // No bucket has an origin while the index is split, so the bucket's row decides alone.
-      case Query.FindMissingKeys _ -> new Root();
+      case Query.OfRoot<?> _, Query.OfReplica<?> _ -> new Root();
       case Query.MeasureHeader _, Query.ListGarbage _, Query.ListFeeds _ -> new Chosen();
       case Query.HeadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadObject(var bucket, var key, var _) -> at(bucket, key);
@@ -92,21 +65,7 @@ public sealed interface QueryScope {
                   .map(LifecycleCandidatePage.Position::key)
                   .map(ObjectKey::value)
                   .orElse(""));
-      case Query.ListTieredBuckets _,
-          Query.CountObjects _,
-          Query.MeasureUse _,
-          Query.MeasureAccount _,
-          Query.CheckQuota _,
-          Query.CountGarbage _,
-          Query.ReadLowestGcWatermark _,
-          Query.CountUntrimmedPartitions _,
-          Query.FindKnownStripes _,
-          Query.ListTransfers _,
-          Query.FindSharedStripes _,
-          Query.ListReferences _,
-          Query.FindFeeds _,
-          Query.ListChanges _ ->
-          new All();
+      case Query.OfAllPartitions<?> _ -> new All();
     };
   }
 

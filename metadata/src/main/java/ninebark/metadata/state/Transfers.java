@@ -42,7 +42,17 @@ public final class Transfers {
       case Command.RenameObject rename ->
           find(rows, rename.bucket(), rename.key())
               .or(() -> find(rows, rename.bucket(), rename.source()));
-      default -> find(rows, command.bucket(), command.key());
+      case Command.PutObject _,
+          Command.DeleteObject _,
+          Command.ImportDeleteMarker _,
+          Command.CopyObject _,
+          Command.BeginTransfer _,
+          Command.VersionChange _,
+          Command.CompleteUpload _,
+          Command.Expire _,
+          Command.RestoreObject _,
+          Command.Transition _ ->
+          find(rows, command.bucket(), command.key());
     };
   }
 

@@ -84,7 +84,19 @@ final class ServerConnection implements FrameChannel.Endpoint {
         switch (request) {
           case Message.Append append -> append.label().shardBytes();
           case Message.Unknown _ -> header.bodyBytes();
-          default -> 0;
+          case Message.Hello _,
+              Message.ReadStatus _,
+              Message.Read _,
+              Message.ReadUnchecked _,
+              Message.ReadLabel _,
+              Message.Erase _,
+              Message.ListShards _,
+              Message.ListContainers _,
+              Message.InspectContainer _,
+              Message.InspectIndex _,
+              Message.BeginReplacement _,
+              Message.CancelReplacement _ ->
+              0;
         };
     if (header.bodyBytes() != expected) {
       throw new WireFormatException(
@@ -94,7 +106,19 @@ final class ServerConnection implements FrameChannel.Endpoint {
         switch (request) {
           case Message.Read read -> read.length();
           case Message.ReadUnchecked read -> read.length();
-          default -> 0;
+          case Message.Hello _,
+              Message.ReadStatus _,
+              Message.Append _,
+              Message.ReadLabel _,
+              Message.Erase _,
+              Message.ListShards _,
+              Message.ListContainers _,
+              Message.InspectContainer _,
+              Message.InspectIndex _,
+              Message.BeginReplacement _,
+              Message.CancelReplacement _,
+              Message.Unknown _ ->
+              0;
         };
     if (readBytes > WireFormat.MAX_BODY_BYTES) {
       throw new WireFormatException(
@@ -202,7 +226,19 @@ final class ServerConnection implements FrameChannel.Endpoint {
           switch (request) {
             case Message.Read read -> read.traceparent();
             case Message.Append append -> append.traceparent();
-            default -> Optional.<String>empty();
+            case Message.Hello _,
+                Message.ReadStatus _,
+                Message.ReadUnchecked _,
+                Message.ReadLabel _,
+                Message.Erase _,
+                Message.ListShards _,
+                Message.ListContainers _,
+                Message.InspectContainer _,
+                Message.InspectIndex _,
+                Message.BeginReplacement _,
+                Message.CancelReplacement _,
+                Message.Unknown _ ->
+                Optional.<String>empty();
           };
       if (parent.isEmpty()) {
         serve();

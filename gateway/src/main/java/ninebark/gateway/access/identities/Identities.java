@@ -657,20 +657,23 @@ public final class Identities
                       ? Optional.of(root)
                       : snapshot
                           .findByArn(arn)
-                          .flatMap(
-                              found ->
-                                  Optional.ofNullable(
-                                      switch (found) {
-                                        case User user ->
-                                            KeyHolders.ofUser(account, user, snapshot);
-                                        case Role role ->
-                                            KeyHolders.ofRole(account, role, snapshot);
-                                        case IamResource _ -> null;
-                                      }));
+                          .flatMap(found -> holderOf(account, found, snapshot));
               return holder.map(
                   each ->
                       new Principal.Authenticated(account.id(), account.displayName(), "", each));
             });
+  }
+
+  private static Optional<KeyHolder> holderOf(
+      Account account, IamResource resource, IdentitySnapshot snapshot) {
+    if (!(resource instanceof IamResource.IamIdentity identity)) {
+      return Optional.empty();
+    }
+    return switch (identity) {
+      case User user -> Optional.of(KeyHolders.ofUser(account, user, snapshot));
+      case Role role -> Optional.of(KeyHolders.ofRole(account, role, snapshot));
+      case IamResource.Group _ -> Optional.empty();
+    };
   }
 
   /** Returns the holder of a permanent access key, which may be inactive. */

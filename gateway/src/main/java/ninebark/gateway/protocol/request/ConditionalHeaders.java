@@ -74,7 +74,7 @@ final class ConditionalHeaders {
       case GET, HEAD ->
           name.equals("if-modified-since")
               || (name.equals("if-none-match") && !value.strip().equals("*"));
-      default -> false;
+      case PUT, POST, DELETE, OPTIONS -> false;
     };
   }
 

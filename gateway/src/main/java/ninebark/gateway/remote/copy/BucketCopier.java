@@ -277,7 +277,15 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       case QUOTA ->
           "ninebark quota set %s %s"
               .formatted(place.bucket(), BucketSetting.QUOTA.meaning(document));
-      default ->
+      case VERSIONING,
+          OBJECT_LOCK,
+          TAGGING,
+          ENCRYPTION,
+          CORS,
+          POLICY,
+          PUBLIC_ACCESS_BLOCK,
+          WEBSITE,
+          LIFECYCLE ->
           isBlocked(refused)
               ? "if everyone may read it: " + again(from) + " --public"
               : "set one that this store accepts, with aws s3api";

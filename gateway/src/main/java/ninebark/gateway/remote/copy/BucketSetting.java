@@ -106,7 +106,7 @@ public enum BucketSetting {
           var text = text(xml(document)).replace(", BucketKeyEnabled=false", "");
           yield text.equals(DEFAULT_ENCRYPTION) ? "" : text;
         }
-        default -> text(xml(document));
+        case TAGGING, CORS, WEBSITE, NOTIFICATION, LOGGING, LIFECYCLE -> text(xml(document));
       };
     } catch (JacksonException | S3Exception malformed) {
       throw new IOException("%s: found %s".formatted(label, document), malformed);

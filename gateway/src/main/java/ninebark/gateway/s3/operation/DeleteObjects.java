@@ -108,7 +108,13 @@ record DeleteObjects(Backend backend) implements Operation {
         version.filter(_ -> marker).ifPresent(id -> writeMarker(xml, id));
       }
       case Reply.DeleteObject.MarkerAdded(var version) -> writeMarker(xml, version);
-      default -> entry.version().ifPresent(id -> xml.text("VersionId", id));
+      case Reply.DeleteObject.NotFound _ ->
+          entry.version().ifPresent(id -> xml.text("VersionId", id));
+      case Reply.DeleteObject.Locked _,
+          Reply.DeleteObject.PreconditionFailed _,
+          Reply.DeleteObject.NoSuchKey _,
+          Reply.DeleteObject.NoSuchBucket _ ->
+          throw new IllegalArgumentException("the object was not deleted: " + reply);
     }
     xml.close("Deleted");
   }

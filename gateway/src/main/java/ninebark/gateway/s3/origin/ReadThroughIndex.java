@@ -49,7 +49,22 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
           queryAfterFetch(query, bucket, key, version);
       case Query.ListAnnotations list ->
           queryAfterFetch(query, list.bucket(), list.key(), list.version());
-      default -> index.query(query);
+      case Query.ReadVersions _,
+          Query.FindUpload _,
+          Query.FindCompletedUpload _,
+          Query.ListParts _,
+          Query.FindFeed _,
+          Query.ListStoredParts _,
+          Query.ReadParts _,
+          Query.ReadPart _,
+          Query.ListUploads _,
+          Query.ListVersions _,
+          Query.ListChangedObjects _,
+          Query.ListLifecycleCandidates _,
+          Query.OfRoot<?> _,
+          Query.OfReplica<?> _,
+          Query.OfAllPartitions<?> _ ->
+          index.query(query);
     };
   }
 
@@ -106,7 +121,19 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
       case Command.CopyObject copy -> fetchFor(copy.precondition(), copy);
       case Command.CompleteUpload complete -> fetchFor(complete.precondition(), complete);
       case Command.DeleteObject delete -> fetchFor(delete.precondition(), delete);
-      default -> {}
+      case Command.ImportDeleteMarker _,
+          Command.BeginTransfer _,
+          Command.EndTransfer _,
+          Command.CreateUpload _,
+          Command.PutPart _,
+          Command.AbortUpload _,
+          Command.Expire _,
+          Command.RecordAccess _,
+          Command.Transition _,
+          Command.Root<?> _,
+          Command.Requested _,
+          Command.InPartition _,
+          Command.Transferred _ -> {}
     }
   }
 

@@ -80,7 +80,26 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
             ? (R) new Lookup.NoSuchKey<>()
             : (R) index.query(new Query.ReadObject(bucket, key, version.get()));
       }
-      default -> index.query(query);
+      case Query.HeadObject _,
+          Query.ReadObject _,
+          Query.ReadVersions _,
+          Query.ReadAnnotation _,
+          Query.ListAnnotations _,
+          Query.FindUpload _,
+          Query.FindCompletedUpload _,
+          Query.ListParts _,
+          Query.FindFeed _,
+          Query.ListStoredParts _,
+          Query.ReadParts _,
+          Query.ReadPart _,
+          Query.ListUploads _,
+          Query.ListVersions _,
+          Query.ListChangedObjects _,
+          Query.ListLifecycleCandidates _,
+          Query.OfRoot<?> _,
+          Query.OfReplica<?> _,
+          Query.OfAllPartitions<?> _ ->
+          index.query(query);
     };
   }
 
