@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
       "configuration of all gateways and replicas; they need no restart for it.",
       "",
       "With up to five replicas, each has all partitions. With more (at most 15), each partition but",
-      "the first one is on three of them, in different AZs. Partitions move by themselves."
+      "the root partition is on three of them, in different AZs. Partitions move by themselves."
     },
     synopsisSubcommandLabel = "COMMAND")
 final class IndexCommand extends CommandGroup {
@@ -179,7 +179,7 @@ final class IndexCommand extends CommandGroup {
     for (var row : rows) {
       if (!rows.getFirst().use().members().all().containsAll(row.use().members().all())) {
         throw new IOException(
-            "partition %d: still on %s, because no other replica is online and has room. Start one or free space there, and repeat the command"
+            "partition %d: still on %s, because no other replica is online and has room. Start one or free space there, and retry the command"
                 .formatted(row.number(), row.replicas()));
       }
     }
@@ -213,7 +213,7 @@ final class IndexCommand extends CommandGroup {
               arity = "0..1",
               paramLabel = "BUCKET/KEY",
               description =
-                  "First key of the new partition. By default, half of the first partition's rows"
+                  "First key of the new partition. By default, half of the root partition's rows"
                       + " are behind it.")
           String at)
       throws IOException, ConfigException {
@@ -240,7 +240,7 @@ final class IndexCommand extends CommandGroup {
       description = {
         "Merge a partition of the index with the one before it.",
         "",
-        "Small partitions are merged by themselves after an hour. A repeated command changes"
+        "Small partitions are merged by themselves after an hour. A retried command changes"
             + " nothing."
       })
   void merge(

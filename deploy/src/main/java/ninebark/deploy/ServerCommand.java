@@ -219,7 +219,7 @@ final class ServerCommand implements Callable<Integer> {
     var signal = new StopSignal();
     try {
       while (!serveUntilEnd(settings, parsed, signal)) {
-        // The drive with the index has failed. The next start uses another one.
+        // The drive with the index has failed. The next start uses another drive.
       }
     } finally {
       signal.closed();

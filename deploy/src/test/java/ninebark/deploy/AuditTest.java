@@ -75,7 +75,7 @@ class AuditTest {
     return log().stream().filter(line -> action(line).equals(action)).findFirst().orElseThrow();
   }
 
-  /** Events are written after the response, so the next action could overtake this one. */
+  /** Events are written after the response, so the event of the next action could come first. */
   private void awaitLogged(String action) throws Exception {
     Await.await(TIMEOUT, () -> actions().contains(action));
   }

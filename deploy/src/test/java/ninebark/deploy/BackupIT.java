@@ -155,7 +155,7 @@ class BackupIT {
           app.createBucket(r -> r.bucket("later"));
           app.putObject(r -> r.bucket("later").key("k"), RequestBody.fromBytes(medium));
         }
-        Await.await(TIMEOUT, () -> !replicate("status").contains("Not copied: later"));
+        Await.await(TIMEOUT, () -> !replicate("status").contains("Not replicated: later"));
       }
       awaitCopied(isEncrypted ? 2 : 1);
       expected = versions(s3);

@@ -106,7 +106,7 @@ class DiskFullTest {
     }
   }
 
-  /** Repeats a refused write: a busy machine may write faster than it frees. */
+  /** Retries a refused write: a busy machine may write faster than it frees. */
   private static void putWhenThereIsSpace(S3Client s3, int number) throws Exception {
     Await.await(TIMEOUT, () -> put(s3, number) == 0);
   }

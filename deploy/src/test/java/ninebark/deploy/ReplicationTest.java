@@ -176,7 +176,7 @@ class ReplicationTest {
     assertThat(versions(here)).hasSizeGreaterThan(300);
     here.createBucket(r -> r.bucket("later"));
     assertThat(replicate(first, "status"))
-        .contains(BUCKET, "127.0.0.1-", " ok", "Not copied: later.");
+        .contains(BUCKET, "127.0.0.1-", " ok", "Not replicated: later.");
   }
 
   private static void write(S3Client s3, long seed, AtomicInteger written) {
@@ -331,7 +331,7 @@ class ReplicationTest {
     put(here, "key", "later");
     Await.await(TIMEOUT, () -> versions(there).size() == 3);
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "after the comparison", "text");
+    put(here, "after the resync", "text");
     Await.await(TIMEOUT, () -> versions(there).size() == 4);
 
     var id = there.listObjectVersions(r -> r.bucket(BUCKET).prefix("key")).versions().getLast();
@@ -352,7 +352,7 @@ class ReplicationTest {
     here.createBucket(r -> r.bucket("again"));
     here.createBucket(r -> r.bucket("later"));
 
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains("Not copied: again."));
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains("Not replicated: again."));
   }
 
   @Test
@@ -401,7 +401,7 @@ class ReplicationTest {
     Await.await(TIMEOUT, () -> versions(there).size() == 2);
 
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "after a comparison", "text");
+    put(here, "after a resync", "text");
     Await.await(TIMEOUT, () -> versions(there).size() == 3);
 
     there.deleteBucketPolicy(r -> r.bucket(BUCKET));
@@ -428,7 +428,7 @@ class ReplicationTest {
 
     run(first, "start", "--to", toSecond.address().toString());
 
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
   }
 
   @ParameterizedTest(name = "to the second store{0}")
@@ -454,7 +454,7 @@ class ReplicationTest {
     awaitFailed("2 versions");
   }
 
-  /** Writes an object that cannot be copied, and returns its version id. */
+  /** Writes an object that cannot be replicated, and returns its version id. */
   private String putArchived(String key) {
     here.putBucketVersioning(
         r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
@@ -465,7 +465,7 @@ class ReplicationTest {
   }
 
   private void awaitFailed(String count) throws Exception {
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains(count + " cannot be copied"));
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains(count + " cannot be replicated"));
   }
 
   @Test
@@ -605,8 +605,8 @@ class ReplicationTest {
     Await.await(TIMEOUT, () -> hasTag(here, "cost"));
     here.deleteBucketTagging(r -> r.bucket(BUCKET));
     Await.await(TIMEOUT, () -> !hasTag(there, "cost"));
-    assertThat(replicate(first, "stop")).contains("is no longer copied");
-    assertThat(replicate(first, "stop")).contains("No bucket is copied");
+    assertThat(replicate(first, "stop")).contains("is no longer replicated");
+    assertThat(replicate(first, "stop")).contains("No bucket is replicated");
     here.putObjectTagging(
         r ->
             r.bucket(BUCKET)
@@ -713,9 +713,9 @@ class ReplicationTest {
   void after_an_outage_both_sites_have_the_later_settings() throws Exception {
     here.createBucket(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
-    assertThat(replicate(second, "status")).contains("No bucket is copied");
+    assertThat(replicate(second, "status")).contains("No bucket is replicated");
     Await.await(
-        TIMEOUT, () -> replicate(second, "status").contains("Copies from 127.0.0.1: all changes"));
+        TIMEOUT, () -> replicate(second, "status").contains("Replication from 127.0.0.1: all changes"));
     toSecond.cut();
     setTag(here, "old", "1");
     Waiting.awaitNextMillisecond();

@@ -408,7 +408,7 @@ public final class StoreProcess implements AutoCloseable {
         .build();
   }
 
-  /** Returns a client that repeats requests for minutes, for tests that overload the store. */
+  /** Returns a client that retries requests for minutes, for tests that overload the store. */
   S3Client patientClient() {
     var retries =
         AwsRetryStrategy.standardRetryStrategy().toBuilder()

@@ -76,7 +76,7 @@ class TraceCostTest {
     }
     double added = exported / 100 + others;
     System.out.printf(
-        "An exported request costs %.1f us, another one %.3f us: %.2f %% of a request at 1 %%%n",
+        "An exported request costs %.1f us, any other %.3f us: %.2f %% of a request at 1 %%%n",
         exported, others, 100 * added / REQUEST_MICROS);
     assertThat(added).isLessThan(REQUEST_MICROS / 50);
   }

@@ -122,7 +122,7 @@ record RequestAuthorizer(
     }
     if (bucket.filter(each -> !each.owner().isNamed(named.get())).isPresent()
         && identities.accounts().named(named.get()).isPresent()) {
-      // One account may have given its bucket a name that another one has in this store.
+      // One account may have given its bucket a name that another account has in this store.
       throw S3Error.ACCESS_DENIED.because("The bucket belongs to another account in this store");
     }
     var owner = bucket.map(each -> each.owner().value()).orElse(named.get());

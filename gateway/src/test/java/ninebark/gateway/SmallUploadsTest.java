@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.Tag;
 
-/** Small uploads at one gateway, while another one changes users and settings. */
+/** Small uploads at one gateway, while another gateway changes users and settings. */
 @org.junit.jupiter.api.Tag("gate")
 class SmallUploadsTest {
   private static final String DENIAL =

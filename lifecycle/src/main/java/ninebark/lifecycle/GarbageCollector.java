@@ -60,7 +60,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   /** Time after which a rename between partitions has certainly lost its gateway. */
   private static final Duration TRANSFER_AGE = Duration.ofMinutes(1);
 
-  /** Time for which a repeated CompleteMultipartUpload gets its first response. */
+  /** Time for which a retried CompleteMultipartUpload gets its first response. */
   private static final Duration COMPLETED_UPLOAD_AGE = Duration.ofDays(1);
 
   /** Decides which garbage is erased before its grace time is over. */

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A page of the keys whose object is another one than at a moment of the past, in their order.
+ * A page of the keys whose object differs from that at a moment of the past, in their order.
  *
  * @param resumeAfter present if more keys may follow, also behind an empty page
  */

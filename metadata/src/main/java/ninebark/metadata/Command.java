@@ -21,7 +21,7 @@ public sealed interface Command<R extends Reply> {
   sealed interface Root<R extends Reply> extends Command<R> {}
 
   /**
-   * Commands of the first partition that may change the settings of buckets or identities, on which
+   * Commands of the root partition that may change the settings of buckets or identities, on which
    * requests to all partitions depend.
    */
   sealed interface Settings<R extends Reply> extends Root<R> {}
@@ -50,8 +50,7 @@ public sealed interface Command<R extends Reply> {
       implements Command<Reply> {}
 
   /**
-   * A command of the keyspace for another than the first partition. That one has a copy of the
-   * bucket, which must not be older than the settings with which the request was authorized.
+   * A command of the keyspace for another than the root partition. That partition has a copy of the bucket, which must not be older than the settings with which the request was authorized.
    *
    * @param bucketEpoch epoch of the bucket that the sender knows
    * @param command as {@link ninebark.metadata.rows.CommandFormat} writes it
@@ -151,18 +150,16 @@ public sealed interface Command<R extends Reply> {
   }
 
   /**
-   * Makes a change of a bucket's setting that was made at another site, unless the setting was
-   * changed later here. So both sites end with the later change, in whatever order they learn of
-   * them.
+   * Applies a replicated change of a bucket's setting. The last writer wins: it is ignored if the setting was changed later at this site. So both sites converge, in whatever order changes arrive.
    *
-   * @param changed time of the change at the other site
+   * @param changed time of the change at the source
    */
   record CopySetting(Instant changed, ChangeSetting change)
       implements Settings<Reply.ChangeBucket> {}
 
   /**
    * Keeps the changes of a bucket for {@link ChangeFeed#WATCHED_FOR}, so that clients can watch
-   * them. This ends when the command was not repeated for as long.
+   * them. This ends when the command was not renewed for as long.
    */
   record WatchChanges(BucketId bucket) implements Settings<Reply.ChangeBucket> {}
 
@@ -201,7 +198,7 @@ public sealed interface Command<R extends Reply> {
    * Updates a partition's copy of a bucket, unless it is newer.
    *
    * @param copy empty if the bucket was deleted
-   * @param feed the bucket's change feed in the first partition, read after {@code copy}. Its
+   * @param feed the bucket's change feed in the root partition, read after {@code copy}. Its
    *     consumers also receive the changes in this partition
    */
   record CopyBucket(BucketId bucket, Optional<Bucket> copy, Optional<ChangeFeed> feed)
@@ -286,10 +283,10 @@ public sealed interface Command<R extends Reply> {
    * Splits this partition. From this log entry on, a new one has the keys from this position on,
    * and its replicas create theirs from the rows that they have.
    *
-   * @param group id of the new Raft group; a repeated command with the same one changes nothing
+   * @param group id of the new Raft group; with the same id, the command is idempotent
    * @param replicas the members of this partition's group: any majority of them may be the only
    *     ones that apply this entry. Refused if the partition should have others by now
-   * @param number {@link Partition#number} of the new partition, which only the first one can
+   * @param number {@link Partition#number} of the new partition, which only the root partition can
    *     assign: see {@link AssignPartitionNumber}. 0 until then
    */
   record SplitPartition(KeyPosition from, UUID group, List<Partition.Replica> replicas, long number)
@@ -320,11 +317,11 @@ public sealed interface Command<R extends Reply> {
   }
 
   /**
-   * Lowers this partition's share of a quota, so that another one can get more. Refused if the
+   * Lowers this partition's share of a quota, so that another partition can get more. Refused if the
    * partition knows another quota, or a later round.
    *
    * @param round number of the round in which a gateway collects shares from all partitions; 0 to
-   *     begin one in the first partition
+   *     begin one in the root partition
    * @param leavesHalf true to leave half of what the partition does not use
    */
   record CollectShare(Quota.Holder holder, Quota quota, long round, boolean leavesHalf)
@@ -337,7 +334,7 @@ public sealed interface Command<R extends Reply> {
   record GrantShare(Quota.Holder holder, Quota quota, long round, Query.Count limit)
       implements Root<Reply.Done> {}
 
-  /** Returns a number that no partition has, in the first partition. */
+  /** Returns a number that no partition has, in the root partition. */
   record AssignPartitionNumber() implements Root<Reply.PartitionNumber> {}
 
   /**
@@ -348,16 +345,15 @@ public sealed interface Command<R extends Reply> {
   record TrimPartition(int limit) implements Root<Reply.TrimPartition> {}
 
   /**
-   * Ends this partition, so that the one before it can {@linkplain TakePartition take} its keys.
+   * Merges this partition away, so that its predecessor can {@linkplain TakePartition absorb} it.
    * From this log entry on, it only refers requests. Refused unless it is small and at rest.
    *
-   * @param group its Raft group; a repeated command changes nothing
+   * @param group its Raft group; the command is idempotent
    */
   record EndPartition(UUID group) implements Root<Reply.EndPartition> {}
 
   /**
-   * Adds the keys of the next partition, which has ended, to this one. Repeated, also by several
-   * gateways, it changes nothing more.
+   * Absorbs the next partition, which was merged away. It is idempotent, also if several gateways send it.
    *
    * @param group the Raft group of the next partition
    * @param rows its rows, see {@link Query.ReadEndedPartition}

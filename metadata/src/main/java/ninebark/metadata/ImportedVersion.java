@@ -3,7 +3,7 @@ package ninebark.metadata;
 import java.time.Instant;
 
 /**
- * Identity of a version that was written in another store and is copied to this one.
+ * Identity of a version that was written in another store and is replicated to this store.
  *
  * @param id the id that the other store assigned; {@link VersionId#NULL} if it had none
  * @param lastModified the time of the write

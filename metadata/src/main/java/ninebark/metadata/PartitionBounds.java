@@ -6,7 +6,7 @@ import java.util.Optional;
  * The range of a partition as its own log knows it. So no other partition needs to agree when a
  * request is accepted or refused.
  *
- * @param own empty for the first partition, which also has the root state
+ * @param own empty for the root partition, which also has the root state
  * @param next the partition with the keys behind this range; empty for the last one
  * @param hasEnded true if the partition before it has its keys, or gets them
  */
@@ -18,7 +18,7 @@ public record PartitionBounds(Optional<Partition> own, Optional<Partition> next,
     this(own, next, false);
   }
 
-  /** Returns the partition to ask for a key that this one does not have; empty if it is before. */
+  /** Returns the partition to ask for a key that this partition does not have; empty if it is before. */
   public Optional<Partition> referral() {
     return hasEnded ? Optional.empty() : next;
   }

@@ -12,7 +12,7 @@ import java.util.function.ToLongFunction;
 import ninebark.metadata.Partition.Replica;
 
 /**
- * Decides which servers of the index have which partition, and which of them leads it. The first
+ * Decides which servers of the index have which partition, and which of them leads it. The root
  * partition is on all servers, so it is never placed. Pure.
  */
 public final class PartitionPlacement {
@@ -41,7 +41,7 @@ public final class PartitionPlacement {
 
   /**
    * @param servers all of the index
-   * @param partitions all but the first one
+   * @param partitions all but the root partition
    * @param bytes returns the size of a partition
    */
   public PartitionPlacement(
@@ -56,7 +56,7 @@ public final class PartitionPlacement {
   }
 
   /**
-   * Returns the number of replicas that each partition but the first one has on so many servers.
+   * Returns the number of replicas that each partition but the root partition has on so many servers.
    */
   public static int replicaCount(int serverCount) {
     return serverCount <= MAX_FULL_REPLICAS ? serverCount : SPREAD_REPLICAS;
@@ -112,7 +112,7 @@ public final class PartitionPlacement {
     kept.add(partition.replicas());
     var present = partition.replicaIds();
     for (var joiner : servers) {
-      // A full device would stop the first partition, too. Compactions need as much again.
+      // A full device would stop the root partition, too. Compactions need as much again.
       boolean hasRoom = joiner.freeBytes.orElse(0) > 2 * bytes.applyAsLong(partition);
       if (hasRoom && joiner.hasMemory && !present.contains(joiner.replica.id())) {
         for (var others : kept) {
@@ -156,7 +156,7 @@ public final class PartitionPlacement {
    * Returns a change after which the servers lead more equal numbers of partitions. Leaders gather
    * on few servers when these restart one after the other.
    *
-   * @param groups of all partitions in their order; the first one keeps its leader
+   * @param groups of all partitions in their order; the root partition keeps its leader
    */
   public static Optional<Successor> nextLeader(List<PartitionUse.Members> groups) {
     var counts = new HashMap<String, Integer>();

@@ -202,7 +202,7 @@ public sealed interface Query<R> {
       implements OfRange<VersionListing> {}
 
   /**
-   * Lists the keys whose object is another one than at a moment.
+   * Lists the keys whose object differs from that at a moment of the past.
    *
    * @param after the listing continues after this position
    * @param limit the most keys, changed or not, and versions since the moment that are read; at
@@ -400,13 +400,13 @@ public sealed interface Query<R> {
 
   record ReadClusterMap() implements OfRoot<Optional<ClusterMap>> {}
 
-  /** Returns the cluster map if its epoch is higher than this one. Processes ask all the time. */
+  /** Returns the cluster map if its epoch is higher than {@code epoch}. Processes ask all the time. */
   record ReadNewerClusterMap(long epoch) implements OfRoot<Optional<ClusterMap>> {}
 
   /**
    * Lists garbage older than {@code beforeMillis}, oldest first.
    *
-   * @param after leaves out older garbage up to this one, and all parts of the same content
+   * @param after leaves out older garbage up to this entry, and all parts of the same content
    */
   record ListGarbage(Optional<GarbageId> after, long beforeMillis, int limit)
       implements OfAllPartitions<List<Garbage>> {
@@ -451,7 +451,7 @@ public sealed interface Query<R> {
       implements OfAllPartitions<List<ChangeFeed>> {}
 
   /**
-   * Returns the change feeds of a bucket in the order of their keys, after that of the first
+   * Returns the change feeds of a bucket in the order of their keys, after that of the root
    * partition. If a feed has changes that follow a split, the new partition's feed is there too.
    */
   record FindFeeds(BucketId bucket) implements OfAllPartitions<List<ChangeFeed>> {}
@@ -483,8 +483,7 @@ public sealed interface Query<R> {
   record ReadPartitionBounds() implements OfRoot<PartitionBounds> {}
 
   /**
-   * Returns the rows of a partition that has ended, for {@link Command.TakePartition}; empty if it
-   * has not.
+   * Returns the rows of a partition that was merged away, for {@link Command.TakePartition}; empty otherwise.
    */
   record ReadEndedPartition() implements OfRoot<Optional<byte[]>> {}
 

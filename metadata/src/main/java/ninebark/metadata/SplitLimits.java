@@ -3,7 +3,7 @@ package ninebark.metadata;
 /**
  * The size and load above which a partition should be split.
  *
- * @param maxBytes size of all rows that one machine should copy when another one fails
+ * @param maxBytes size of all rows that one machine should copy when another machine fails
  * @param maxRequestsPerSecond what one group of replicas should serve
  */
 public record SplitLimits(long maxBytes, int maxRequestsPerSecond) {

@@ -4,7 +4,7 @@ package ninebark.metadata;
 public enum SplitReason {
   /** It is small, and other partitions would not make it faster. */
   NONE,
-  /** It has more rows than one machine should copy when another one fails. */
+  /** It has more rows than one machine should copy when another machine fails. */
   SIZE,
   /** It has more requests than one group of replicas should serve. */
   LOAD,

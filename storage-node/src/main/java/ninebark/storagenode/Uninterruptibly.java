@@ -4,7 +4,7 @@ package ninebark.storagenode;
 public final class Uninterruptibly {
   private Uninterruptibly() {}
 
-  /** A blocking call that can be repeated after an interrupt. */
+  /** A blocking call that can be retried after an interrupt. */
   @FunctionalInterface
   public interface Wait<T, E extends Exception> {
     T await() throws InterruptedException, E;

@@ -113,7 +113,7 @@ final class Framing {
   }
 
   /**
-   * Returns the line end of the previous chunk and the head of this one. For the last chunk, also
+   * Returns the line end of the previous chunk and the head of the current chunk. For the last chunk, also
    * the end of the body.
    */
   private ByteBuf chunkHead() {

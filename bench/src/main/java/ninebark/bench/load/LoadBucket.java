@@ -84,7 +84,7 @@ final class LoadBucket {
   /**
    * Deletes the remaining objects and uploads of the run, and the bucket if the run created it.
    *
-   * @param objectCount all objects of the run have numbers below this one
+   * @param objectCount all objects of the run have numbers below this count
    */
   void cleanUp(boolean versions, long objectCount) throws SetUpException, InterruptedException {
     abortUploads(objectCount);

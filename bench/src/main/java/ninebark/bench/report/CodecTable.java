@@ -14,7 +14,7 @@ import ninebark.bench.report.CodecReport.Status;
 public final class CodecTable {
   private static final int TEXT_COLUMNS = 100;
 
-  /** Columns before this one contain names, the others numbers. */
+  /** Columns before this column contain names, the others numbers. */
   static final int NAME_COLUMNS = 2;
 
   private CodecTable() {}

@@ -86,7 +86,7 @@ public record ClusterIndex(IndexGroup group, IndexTransport transport) {
         : PartitionedIndex.connect(group, transport, IndexLimits.DEFAULT, clock, meters);
   }
 
-  /** Connects to the replicas of the first partition. */
+  /** Connects to the replicas of the root partition. */
   public IndexMembers members() throws IOException {
     return members(group.id());
   }

@@ -349,7 +349,7 @@ public final class SimulatedGateway {
   }
 
   /**
-   * Declares a bucket to which another one is copied.
+   * Declares a bucket as the target of another bucket's replication.
    *
    * @param host that of a gateway
    * @return the name of the target in replication rules

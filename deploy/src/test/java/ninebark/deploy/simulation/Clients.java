@@ -341,7 +341,7 @@ final class Clients {
     running++;
     var random = scheduler.random();
     var session = new Session();
-    // No key begins with another one, because each is listed by its prefix.
+    // No key begins with another key, because each is listed by its prefix.
     var place = isCopiedBack && keepers.size() % 2 == 1 ? replica : original;
     var keeper = new VersionKeeper(this, place, "key-" + keepers.size() + "-");
     keepers.add(keeper);

@@ -128,7 +128,7 @@ final class IndexServers {
     start(host);
   }
 
-  /** Removes a server if another one has taken its place; returns false until then. */
+  /** Removes a server if another server has taken its place; returns false until then. */
   boolean leave(Network.Host left, Network.Host joined) {
     boolean isReplaced = logs().stream().allMatch(log -> log.isReplaced(left, joined));
     if (isReplaced) {

@@ -28,7 +28,7 @@ enum PlantedFault {
       "from.detach(source.get());",
       ""),
 
-  /** A drained disk is released before its shards are on another one. */
+  /** A drained disk is released before its shards are on another disk. */
   EARLY_RELEASE(
       "scrubber/src/main/java/ninebark/scrubber/rebalance/Rebalancer.java",
       "waiting.put(move.group(), reason);\n        yield false;",
@@ -52,7 +52,7 @@ enum PlantedFault {
       "uploads, bytes + partBytes);",
       "uploads, bytes);"),
 
-  /** A partition erases stripes that objects of another one share. */
+  /** A partition erases stripes that objects of another partition share. */
   SHARED_STRIPES(
       "metadata/src/main/java/ninebark/metadata/state/GarbageQueue.java",
       "NumbersRow.encode(key, count | ELSEWHERE)",

@@ -48,7 +48,7 @@ final class ReplicatedLog {
     STALE_READS,
     /** A few entries are acknowledged although the log lacks them. */
     EARLY_ACKNOWLEDGEMENT,
-    /** A replica lacks the first entry after a snapshot of another one. */
+    /** A replica lacks the first entry after a snapshot of another replica. */
     INCOMPLETE_SNAPSHOT
   }
 
@@ -101,7 +101,7 @@ final class ReplicatedLog {
 
     private void applySome() {
       if (applied < firstIndex - 1) {
-        // The entries are gone: the replica gets the snapshot of another one.
+        // The entries are gone: the replica gets the snapshot of another replica.
         rows = newestSnapshot.copy();
         applied = newestSnapshotIndex;
         if (fault == Fault.INCOMPLETE_SNAPSHOT) {
@@ -252,7 +252,7 @@ final class ReplicatedLog {
     joined.restart();
   }
 
-  /** Returns true if a replica can be removed, because another one has taken its place. */
+  /** Returns true if a replica can be removed, because another replica has taken its place. */
   boolean isReplaced(Network.Host left, Network.Host joined) {
     if (leader.host == left) {
       elect();

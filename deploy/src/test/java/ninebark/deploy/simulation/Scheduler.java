@@ -240,7 +240,7 @@ final class Scheduler implements SimulatedEdge.World {
     try {
       long seed = random.nextLong();
       resetRandomness(seed);
-      // Events without a thread of their own run on this one.
+      // Events without a thread of their own run on this thread.
       RANDOM_SEED.set(carrier, seed);
       var timersOfJdk =
           Class.forName("java.lang.VirtualThread$DelayedTaskSchedulers")

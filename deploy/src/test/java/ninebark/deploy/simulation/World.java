@@ -75,7 +75,7 @@ final class World {
   private final Network.Host receiverHost;
   private final EventReceiver receiver;
 
-  /** True if a bucket is copied to another one, at the second site if there is one. */
+  /** True if a bucket is replicated to another bucket, at the second site if there is one. */
   private final boolean isReplicated;
 
   /** True if the copy is also written to, and copied back. */
@@ -158,7 +158,7 @@ final class World {
     run(busyTime.multipliedBy(calmness));
   }
 
-  /** Lets gateways copy a bucket to another one, by the rules for a second site. */
+  /** Lets gateways replicate a bucket to another bucket, by the rules for a second site. */
   private void replicate(Site from, String bucket, Site to, String replica)
       throws InterruptedException {
     var target = to.gateways.getLast().host.address;
@@ -290,8 +290,7 @@ final class World {
   }
 
   /**
-   * Stops a node while clients write. When it returns, another one goes away that has taken its
-   * shards. Soon this must be no danger.
+   * Stops a node while clients write. When it returns, the node that has taken its shards goes away. Soon this must be no danger.
    */
   private void loseHandoffDisk() {
     // Damage is another loss, so then the damaged node is the one that goes away.
@@ -587,7 +586,7 @@ final class World {
     operate(
         () -> {
           if (site.index.hosts().size() > Site.REPLICA_COUNT) {
-            // Another one is being replaced.
+            // Another server is being replaced.
             return;
           }
           var left = site.index.hosts().get(random.nextInt(site.index.hosts().size()));

@@ -30,7 +30,7 @@ public record Availability(double downShare) {
   }
 
   /**
-   * Returns the availability of {@code needed} of {@code count} independent parts like this one.
+   * Returns the availability of {@code needed} of {@code count} independent parts with this availability.
    * One of them is the parallel case, all of them the series.
    */
   public Availability atLeast(int needed, int count) {

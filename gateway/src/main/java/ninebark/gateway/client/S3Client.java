@@ -33,8 +33,7 @@ import ninebark.gateway.protocol.request.AccountHeader;
 import ninebark.metadata.AccountId;
 
 /**
- * Client of one store that speaks S3. Once the store has responded, it repeats requests that fail
- * for a reason that may pass, such as a restart. Threads: safe.
+ * Client of one store that speaks S3. Once the store has responded, it retries requests that fail for a reason that may pass, such as a restart. Threads: safe.
  */
 public final class S3Client implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 9;
@@ -194,7 +193,7 @@ public final class S3Client implements AutoCloseable {
 
   /**
    * Returns a client that acts for an account of a Ninebark, in whose buckets others have no
-   * rights. It ends with this one.
+   * rights. Closing this client closes it too.
    */
   public S3Client actingFor(AccountId account) {
     return new S3Client(this, AccountHeader.of(account));

@@ -508,7 +508,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 channel.close();
               } else {
                 arm(config.internal().lingerTimeout().toNanos());
-                // The response is sent: when connections run out, this one is closed first.
+                // The response is sent: when connections run out, this connection is closed first.
                 wasServed = false;
                 becomeIdle();
                 shutdownOutput();

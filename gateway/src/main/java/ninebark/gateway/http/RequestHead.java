@@ -180,7 +180,7 @@ record RequestHead(
     boolean keepAlive = http11;
     for (var connection : headers.all("connection")) {
       for (var token : connection.toLowerCase(Locale.ROOT).split(",", -1)) {
-        // An upgrade offer is optional for servers, and this one ignores it.
+        // An upgrade offer is optional for servers, and this server ignores it.
         if (token.strip().equals("close")) {
           keepAlive = false;
         }

@@ -8,18 +8,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The access logs and inventories that their target buckets refused recently, and the access logs
- * that dropped lines. Threads: safe.
+ * Recent problems of access logs and inventories: a target bucket refused them, or lines were dropped. Threads: safe.
  *
  * <p>Each attempt that fails counts for half an hour, because a log or inventory may have ended.
  */
 public final class RefusedDeliveries {
   static final Duration MEMORY = Duration.ofMinutes(30);
 
-  private record Refusal(Instant at, String reason) {}
+  private record Problem(Instant at, String reason) {}
 
   private final InstantSource clock;
-  private final Map<String, Refusal> refusals = new TreeMap<>();
+  private final Map<String, Problem> problems = new TreeMap<>();
 
   public RefusedDeliveries(InstantSource clock) {
     this.clock = clock;
@@ -31,30 +30,30 @@ public final class RefusedDeliveries {
    * @param delivery such as "the access log of bucket photos"
    */
   public synchronized void refused(String delivery, String target, String reason) {
-    refusals.put(
+    problems.put(
         delivery,
-        new Refusal(clock.instant(), "cannot be stored in bucket " + target + ": " + reason));
+        new Problem(clock.instant(), "cannot be stored in bucket " + target + ": " + reason));
   }
 
   /** Records that a line did not fit into the memory for access logs. */
   synchronized void dropped(String bucket) {
-    refusals.put(
+    problems.put(
         "requests to bucket " + bucket,
-        new Refusal(
+        new Problem(
             clock.instant(),
             "are missing in its access log: its account had more lines than the gateway can hold"));
   }
 
   /** Records an attempt that succeeded. */
   public synchronized void stored(String delivery) {
-    refusals.remove(delivery);
+    problems.remove(delivery);
   }
 
   /** Returns a sentence without a full stop for each delivery that fails. */
   public synchronized List<String> recent() {
     var oldest = clock.instant().minus(MEMORY);
-    refusals.values().removeIf(refusal -> refusal.at().isBefore(oldest));
-    return refusals.entrySet().stream()
+    problems.values().removeIf(problem -> problem.at().isBefore(oldest));
+    return problems.entrySet().stream()
         .map(each -> each.getKey() + " " + each.getValue().reason())
         .toList();
   }

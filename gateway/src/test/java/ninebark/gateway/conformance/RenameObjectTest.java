@@ -140,7 +140,7 @@ class RenameObjectTest {
   }
 
   /**
-   * E is the object's ETag and X another one. P is a time before its last modification, F one after
+   * E is the object's ETag and X another ETag. P is a time before its last modification, F one after
    * it.
    */
   @ParameterizedTest

@@ -249,8 +249,7 @@ class HttpServerTest {
     request(client, "Connection: close");
     assertThat(head(client)).contains("connection: close");
     responded.await();
-    // One clock closes all connections whose time is over. So the timeout has also passed for this
-    // one when a later one is closed, which was read to its end.
+    // One clock closes all connections whose time is over. So the timeout has also passed for this connection when a later connection, which was read to its end, is closed.
     for (int i = 0; i < 2; i++) {
       var later = connect();
       request(later, "Connection: close");

@@ -134,8 +134,7 @@ public final class LifecycleEvaluator {
   }
 
   /**
-   * Returns the key prefixes that all rules about versions cover, in the order of keys. No returned
-   * prefix begins with another one.
+   * Returns the key prefixes that all rules about versions cover, in the order of keys. No returned prefix begins with another returned prefix.
    */
   public List<String> versionPrefixes() {
     return tiering.isPresent()

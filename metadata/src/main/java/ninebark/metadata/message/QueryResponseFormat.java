@@ -29,7 +29,7 @@ public final class QueryResponseFormat {
     /**
      * The key belongs to another partition.
      *
-     * @param next the next partition; empty if the key is before this one
+     * @param next the next partition; empty if the key is before this partition
      */
     record Moved<R>(Optional<Partition> next) implements Response<R> {}
 

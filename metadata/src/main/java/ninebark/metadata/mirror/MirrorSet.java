@@ -36,7 +36,7 @@ record MirrorSet(long epoch, UUID id, int deviceCount, List<DiskId> disks) {
     disks = List.copyOf(disks);
   }
 
-  /** Returns the set that follows this one. */
+  /** Returns the set that follows this set. */
   MirrorSet next(int devices, List<DiskId> mirrors) {
     return new MirrorSet(epoch + 1, UUID.randomUUID(), devices, mirrors);
   }

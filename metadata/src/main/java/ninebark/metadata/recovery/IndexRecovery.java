@@ -241,9 +241,9 @@ public record IndexRecovery(
   /**
    * The restored snapshots.
    *
-   * @param first that of the first partition
+   * @param first that of the root partition
    * @param others when those of the others were taken, by the first keys of the partitions
-   * @param lastBucket later buckets are newer than the first partition's, so none has their keys
+   * @param lastBucket later buckets are newer than the root partition's, so none has their keys
    */
   private record Restored(Snapshot first, TreeMap<KeyPosition, Instant> others, long lastBucket) {
     Instant oldest() {
@@ -313,7 +313,7 @@ public record IndexRecovery(
   }
 
   /**
-   * Adds the other partitions to the first one, because the new index has a single replica and one
+   * Adds the other partitions to the root partition, because the new index has a single replica and one
    * partition. It can be split again.
    */
   private Restored mergePartitions(
@@ -336,7 +336,7 @@ public record IndexRecovery(
         folders.add(folder);
         try (var partition = RocksRowStore.open(folder, memory)) {
           var bounds = PartitionState.boundsOf(partition.live());
-          // The keys of a partition that has ended were written in the one before it since.
+          // The keys of a partition that was merged away were written in its predecessor since.
           var before = times.isEmpty() ? first.takenAt() : times.lastEntry().getValue();
           times.put(
               next.get().from(), bounds.hasEnded() && before.isBefore(takenAt) ? before : takenAt);
@@ -352,7 +352,7 @@ public record IndexRecovery(
     }
   }
 
-  /** Adds partitions to the first one, and undoes the renames between them since a time. */
+  /** Adds partitions to the root partition, and undoes the renames between them since a time. */
   private void merge(RocksRowStore merged, List<Path> others, long sinceMillis) throws IOException {
     PartitionMerge.Writer writer = changes -> merged.write(changes, merged.applied());
     RenamedObjects.restore(merged.live(), writer, merged.live(), sinceMillis);
@@ -477,7 +477,7 @@ public record IndexRecovery(
   private record Replayed(long unreadableCount, CommandReplay replay) {}
 
   /**
-   * Returns the stripes that need no replay. A bucket that the first partition's snapshot lacks is
+   * Returns the stripes that need no replay. A bucket that the root partition's snapshot lacks is
    * recovered from all its stripes, also from those that newer snapshots have as garbage.
    */
   private static Set<StripeId> findKnown(RaftIndex index, ShardInventory inventory, long lastBucket)

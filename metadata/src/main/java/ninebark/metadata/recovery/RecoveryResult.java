@@ -7,7 +7,7 @@ import java.util.List;
  * Result of a recovery of the index, or of its dry run.
  *
  * @param snapshotTakenAt time of the restored snapshot; with several partitions, of the oldest one
- * @param snapshotBytes size of that of the first partition
+ * @param snapshotBytes size of that of the root partition
  * @param partitionCount partitions of the lost index, whose snapshots are of different times
  * @param skippedSnapshots newer snapshots that could not be used, with the reasons
  * @param shardCount number of shards on the disks

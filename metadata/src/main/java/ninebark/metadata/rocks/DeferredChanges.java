@@ -17,7 +17,7 @@ import ninebark.storagenode.Failures;
  * Changes that wait in memory while the stored rows must stay as they are. Readers see them on top
  * of the stored rows.
  *
- * <p>Threads: one begins to defer and adds changes, another one ends that, any number read.
+ * <p>Threads: one begins to defer and adds changes, another thread ends that, any number read.
  * Invariant: a draft that readers can see is never changed.
  */
 final class DeferredChanges implements Rows {
@@ -128,8 +128,7 @@ final class DeferredChanges implements Rows {
   }
 
   /**
-   * Reads the stored rows together with the deferred changes. Repeats that if the stored rows may
-   * have got newer changes meanwhile, which the deferred ones would hide in part.
+   * Reads the stored rows together with the deferred changes. Retries if the stored rows may have got newer changes meanwhile, which the deferred ones would hide in part.
    *
    * @param discard releases a result that is not used
    */

@@ -120,7 +120,7 @@ public final class RowKeys {
     return end;
   }
 
-  /** Returns the first key after this one. */
+  /** Returns the first key after the given key. */
   public static byte[] justAfter(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
@@ -199,7 +199,7 @@ public final class RowKeys {
     return new BucketId(ByteBuffer.wrap(key, 1, 8).getLong());
   }
 
-  /** Returns the prefix of the partitions whose keys this one, or one before it, has taken. */
+  /** Returns the prefix of the partitions that this partition, or a predecessor, has absorbed. */
   public static byte[] takenPartitions() {
     return ascii("P");
   }

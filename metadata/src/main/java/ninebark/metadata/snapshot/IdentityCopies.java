@@ -51,8 +51,7 @@ public final class IdentityCopies {
   }
 
   /**
-   * Repeats a change in an index that was restored from a snapshot. Changes must be repeated in the
-   * order of their keys.
+   * Replays a change in an index that was restored from a snapshot. Changes must be replayed in the order of their keys.
    *
    * @return false if the snapshot contains the change
    */

@@ -205,8 +205,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
     } else if ((now - dueNanos.get(0L) >= 0 || (isRequested && now - earliestNanos >= 0))
         && source.isLeader()) {
-      // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a
-      // new leader does not wait for its own interval, and a failure is repeated soon.
+      // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a new leader does not wait for its own interval, and a failure is retried soon.
       boolean isFirst = newest.isEmpty();
       isRequested = false;
       try {
@@ -257,7 +256,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Stores a snapshot of the first partition, and deletes the oldest ones beyond the configured
+   * Stores a snapshot of the root partition, and deletes the oldest ones beyond the configured
    * number.
    */
   public Snapshot take() throws IOException {

@@ -65,7 +65,7 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
     }
   }
 
-  /** Returns the partitions with snapshots, except the first one. */
+  /** Returns the partitions with snapshots, except the root partition. */
   List<Long> partitions(Bucket bucket) throws IOException {
     var found = new ArrayList<Long>();
     var after = "";

@@ -24,12 +24,12 @@ public final class SnapshotNames {
   static final RecoveryRecord RECOVERY_RECORD =
       RecoveryRecord.of("index snapshot".getBytes(StandardCharsets.US_ASCII));
 
-  /** Beginning of the names of all partitions but the first one. */
+  /** Beginning of the names of all partitions but the root partition. */
   static final String PARTITIONS = "partitions/";
 
   private SnapshotNames() {}
 
-  /** Returns the beginning of all names of a partition; the first one has the number 0. */
+  /** Returns the beginning of all names of a partition; the root partition has the number 0. */
   private static String folder(long partition) {
     return partition == 0 ? "" : PARTITIONS + partition + "/";
   }

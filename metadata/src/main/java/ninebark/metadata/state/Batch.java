@@ -211,16 +211,16 @@ final class Batch {
     saveBounds(RowKeys.PARTITION, bounds.get());
   }
 
-  /** Lets the partition before this one have its keys. */
+  /** Marks this partition as merged away, so that its predecessor can absorb it. */
   void end() {
     bounds = Optional.of(new PartitionBounds(bounds().own(), bounds().next(), true));
     saveBounds(RowKeys.PARTITION, bounds.get());
   }
 
   /**
-   * Extends this range by that of the next partition, which has ended.
+   * Extends this range by that of the next partition, which was merged away.
    *
-   * @param ended its state, after which the numbers of this one continue
+   * @param ended its state, after which the numbers of this partition continue
    */
   void take(PartitionBounds next, IndexState ended) {
     var taken = next.own().orElseThrow();
@@ -246,7 +246,7 @@ final class Batch {
     accounts.put(account, account(account).plus(use.objects(), use.bytes()));
   }
 
-  /** Returns an unused number of a partition. Only the first partition assigns them. */
+  /** Returns an unused number of a partition. Only the root partition assigns them. */
   long nextPartition() {
     state = state.withLastPartition(state.lastPartition() + 1);
     return state.lastPartition();

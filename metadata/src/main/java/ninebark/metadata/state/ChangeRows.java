@@ -387,7 +387,7 @@ final class ChangeRows {
   }
 
   /**
-   * Sets the consumers of a partition's copy of a bucket to those of the first partition. New ones
+   * Sets the consumers of a partition's copy of a bucket to those of the root partition. New ones
    * receive the changes from now on, and first everything that exists if they do so there.
    */
   static void copyConsumers(Batch batch, ChangeFeed first) {
@@ -503,7 +503,7 @@ final class ChangeRows {
   }
 
   /**
-   * Adds the feed of a bucket in another partition to this one. Their changes so far are removed,
+   * Adds the feed of a bucket in another partition to this partition's feed. Their changes so far are removed,
    * so a consumer that has not received all of them sees a gap of as many.
    *
    * @param limit the most rows to remove; repeated until none is left
@@ -527,7 +527,7 @@ final class ChangeRows {
     var known = consumers(rows, bucket);
     long last = Math.max(here.last(), there.last());
     var positions = new HashMap<String, Long>();
-    // The settings are those of this partition, and the other one may be older or newer.
+    // The settings are those of this partition, and the other partition's copy may be older or newer.
     var row = known.orElse(added);
     for (var name : row.positions().keySet()) {
       long own = known.isEmpty() ? here.last() : row.positions().get(name);
@@ -553,8 +553,7 @@ final class ChangeRows {
   }
 
   /**
-   * Lets the changes of a bucket continue after those of a partition that has ended, which had no
-   * receivers any more.
+   * Lets the changes of a bucket continue after those of a partition that was merged away and had no receivers any more.
    */
   static void take(Batch batch, Rows ended, BucketId bucket) {
     var rows = batch.rows();
@@ -590,7 +589,7 @@ final class ChangeRows {
     return Math.min(last, limit);
   }
 
-  /** Returns a cursor over the rows with the changes after this one. */
+  /** Returns a cursor over the rows with the changes after this number. */
   private static Cursor scan(Rows rows, BucketId bucket, long after) {
     var until = RowKeys.change(bucket, Long.MAX_VALUE);
     return rows.scan(Family.CHANGES, RowKeys.change(bucket, after + 1), until);
@@ -644,7 +643,7 @@ final class ChangeRows {
         .findFirst();
   }
 
-  /** Lists the changes after this one, oldest first. */
+  /** Lists the changes after this number, oldest first. */
   static List<Change> changes(Rows rows, BucketId bucket, long after, int limit) {
     if (consumers(rows, bucket).isEmpty()) {
       // Its changes are being trimmed. That must not look like a gap.

@@ -21,7 +21,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 
 /**
- * Ends a partition, so that the one before it takes its keys with one command. That has all its
+ * Merges a partition away, so that its predecessor absorbs it with one command. That has all its
  * rows, so only a small partition can end.
  */
 final class EndedPartition {
@@ -94,20 +94,20 @@ final class EndedPartition {
         : Optional.of("it has more than " + (MAX_BYTES >> 20) + " MiB of rows");
   }
 
-  /** Returns the rows of a partition that has ended; empty if it has not. */
+  /** Returns the rows of a partition that was merged away; empty otherwise. */
   static Optional<byte[]> read(Rows rows) {
     var bounds = PartitionState.boundsOf(rows);
     if (!bounds.hasEnded()) {
       return Optional.empty();
     }
     var ended = new EndedPartition(rows);
-    // Its clock and the replies to repeated entries still change, but they need no room.
+    // Its clock and the replies to retried entries still change, but they need no room.
     ended.left = Long.MAX_VALUE;
     ended.pack(bounds);
     return Optional.of(new PackedRows(ended.packed).encode());
   }
 
-  /** Returns the rows of a partition from the command that adds them to another one. */
+  /** Returns the rows of a partition from the command by which its predecessor absorbs it. */
   static Rows decode(byte[] rows) {
     var decoded = new Draft(new NoRows());
     for (var each : PackedRows.decode(rows).families()) {

@@ -36,8 +36,7 @@ final class GarbageQueue {
   private static final int MAX_EXTENTS = 100_000;
 
   /**
-   * Bit of a stripe's count: another partition may reference the stripe too. No garbage queue
-   * erases it then. Once no partition knows it, the consistency check does.
+   * Bit of a stripe's count: another partition may reference the stripe too. Reference counting cannot free such a stripe. The consistency check erases it when no partition references it.
    */
   private static final long ELSEWHERE = 1L << 62;
 
@@ -99,8 +98,7 @@ final class GarbageQueue {
   }
 
   /**
-   * Returns true if more than one row may reference the stripe. After a split, the row may belong
-   * to the other partition until this one is trimmed.
+   * Returns true if more than one row may reference the stripe. After a split, the row may belong to the other partition until this partition is trimmed.
    */
   static boolean isShared(Rows rows, StripeId stripe) {
     long count = references(rows, RowKeys.stripe(stripe));
@@ -263,7 +261,7 @@ final class GarbageQueue {
     }
   }
 
-  /** Notes the stripes that further partitions may reference, when one was added to this one. */
+  /** Notes the stripes that further partitions may reference, when this partition has absorbed the next. */
   static void takeMarks(Batch batch, Rows added) {
     for (var row : added.all(Family.STRIPES, new byte[0])) {
       long here = references(batch.rows(), row.key());

@@ -52,7 +52,7 @@ public final class IndexStateMachine {
   public sealed interface Outcome {
     /**
      * @param replies one for each command
-     * @param changes to be written in one batch; empty for a repeated entry
+     * @param changes to be written in one batch; empty for a retried entry
      * @param failures for the log; they are no part of the replicated state
      */
     record Evaluated(List<Reply> replies, Draft changes, List<Failure> failures)
@@ -70,8 +70,7 @@ public final class IndexStateMachine {
   public record Failure(String step, RuntimeException cause) {}
 
   /**
-   * @throws RuntimeException only if rows cannot be read or are damaged. Other replicas may have no
-   *     such fault, so this one must stop.
+   * @throws RuntimeException only if rows cannot be read or are damaged. Other replicas may have no such fault, so this replica must stop.
    */
   public static Outcome evaluate(Entry entry, Rows before) {
     return new IndexStateMachine(entry, before).evaluate(before);

@@ -110,7 +110,7 @@ final class KeyspaceState {
   }
 
   /**
-   * Returns true if the settings with these epochs are current for a command. Only the first
+   * Returns true if the settings with these epochs are current for a command. Only the root
    * partition knows that.
    */
   boolean isCurrent(SettingsEpochs epochs, Command.Keyspace<?> command) {
@@ -738,7 +738,7 @@ final class KeyspaceState {
     var key = RowKeys.upload(create.bucket(), create.key(), create.upload());
     var existing = rows.get(Family.UPLOADS, key);
     if (existing.isPresent()) {
-      // A repeated request returns the existing upload with its parts.
+      // A retried request returns the existing upload with its parts.
       return new Reply.CreateUpload.Created(
           UploadRow.decode(key, existing.get()).upload(create.key(), create.upload()));
     }
@@ -903,8 +903,7 @@ final class KeyspaceState {
   }
 
   /**
-   * Returns the first content id from this one on that has no parts, because parts of two objects
-   * must never mix.
+   * Returns the first content id from this id on that has no parts, because parts of two objects must never mix.
    */
   static long unusedContentId(Draft rows, long requested) {
     long content = requested;

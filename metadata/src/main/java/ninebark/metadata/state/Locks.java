@@ -43,7 +43,7 @@ final class Locks {
         .orElse(false);
   }
 
-  /** Returns true if the retention may not be replaced by this one now. */
+  /** Returns true if the current retention may not be replaced by the requested retention now. */
   static boolean forbidsChange(
       ObjectLock lock, Optional<Retention> changed, Instant now, boolean bypass) {
     var active = active(lock.retention(), now);

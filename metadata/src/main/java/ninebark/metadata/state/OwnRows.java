@@ -16,8 +16,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 
 /**
- * Evaluates queries on one of several partitions. Its rows may still contain keys that belong to
- * another one; scans leave them out.
+ * Evaluates queries on one of several partitions. Its rows may still contain keys that belong to another partition; scans leave them out.
  */
 public final class OwnRows implements Rows {
   private final Rows rows;
@@ -32,7 +31,7 @@ public final class OwnRows implements Rows {
     isLast = bounds.next().isEmpty();
   }
 
-  /** Returns true if a partition that has ended still executes the query. */
+  /** Returns true if a partition that was merged away still executes the query. */
   public static boolean isForEnded(Query<?> query) {
     return query instanceof Query.ReadEndedPartition
         || query instanceof Query.ReadFeatureLevel

@@ -26,8 +26,7 @@ import ninebark.metadata.rows.UploadRow;
 import ninebark.metadata.state.GarbageQueue.PartsHead;
 
 /**
- * Adds the keys of the next partition to another one, which is the reverse of {@link
- * PartitionTrim}. Threads: one.
+ * Lets a partition absorb the next partition, which is the reverse of {@link PartitionTrim}. Threads: one.
  */
 public final class PartitionMerge {
   /** Rows between two writes, so that the changes fit in memory. */
@@ -63,7 +62,7 @@ public final class PartitionMerge {
    * Merges the next partition while nothing uses either of them. The one behind it becomes the
    * next, and can be merged too.
    *
-   * <p>Both may be of different times, as snapshots are. Only buckets that the first one has are
+   * <p>Both may be of different times, as snapshots are. Only buckets that the root partition has are
    * taken. Garbage is taken too, so that a recovery does not take its stripes for new writes.
    *
    * @param rows those that grow
@@ -76,7 +75,7 @@ public final class PartitionMerge {
   }
 
   /**
-   * Adds all rows of the next partition, which has ended, in one log entry.
+   * Absorbs all rows of the next partition, which was merged away, in one log entry.
    *
    * @return buckets that were deleted, but not yet in that partition
    */

@@ -56,7 +56,7 @@ public final class PartitionState {
     return IndexState.of(rows).lastPartition() != 0;
   }
 
-  /** Returns the highest id that a bucket of the first partition ever had. */
+  /** Returns the highest id that a bucket of the root partition ever had. */
   public static long lastBucket(Rows rows) {
     return IndexState.of(rows).lastBucket();
   }
@@ -66,10 +66,10 @@ public final class PartitionState {
     return PartitionTrim.isDone(rows);
   }
 
-  /** Returns why the partition before this one cannot take its keys now; empty if it can. */
+  /** Returns why the predecessor cannot absorb this partition now; empty if it can. */
   public static Optional<String> mergeObstacle(Rows rows) {
     return boundsOf(rows).own().isEmpty()
-        ? Optional.of("it is the first partition")
+        ? Optional.of("it is the root partition")
         : EndedPartition.obstacle(new Batch(new Draft(rows), 0));
   }
 
@@ -83,7 +83,7 @@ public final class PartitionState {
 
   static Reply split(Batch batch, Command.SplitPartition split) {
     var bounds = batch.bounds();
-    // A repeated command may find the new partition itself, which begins at the split key.
+    // A retried command may find the new partition itself, which begins at the split key.
     var existing =
         Stream.of(bounds.own(), bounds.next())
             .flatMap(Optional::stream)
@@ -96,14 +96,14 @@ public final class PartitionState {
       return new Reply.Moved(bounds.referral());
     }
     if (batch.rows().get(Family.SYSTEM, RowKeys.takenPartition(split.group())).isPresent()) {
-      return new Reply.SplitPartition.Refused("the new partition has ended already");
+      return new Reply.SplitPartition.Refused("the new partition was merged away already");
     }
     if (bounds.own().map(Partition::from).filter(split.from()::equals).isPresent()) {
       return new Reply.SplitPartition.Refused("a partition begins at the split key already");
     }
     if (bounds.own().isPresent() && split.number() * NUMBERS_PER_PARTITION <= batch.lastContent()) {
       return new Reply.SplitPartition.Refused(
-          "the new partition needs a number of the first one, which is above that of this one");
+          "the new partition needs a number from the root partition, above that of the split partition");
     }
     var named = split.replicas().stream().map(Partition.Replica::id).collect(Collectors.toSet());
     if (bounds.own().filter(own -> !own.replicaIds().equals(named)).isPresent()) {
@@ -238,7 +238,7 @@ public final class PartitionState {
 
   /**
    * Turns a copy of the rows, taken when a partition was split, into those of the new partition.
-   * Repeated after a crash, it changes nothing more.
+   * It is idempotent, so it can be retried after a crash.
    */
   public static void begin(Draft copy) {
     var split = copy.get(Family.SYSTEM, RowKeys.SPLIT);

@@ -96,7 +96,7 @@ final class PartitionTrim {
   }
 
   /**
-   * Removes the change feeds of buckets without keys in this partition. The first partition keeps
+   * Removes the change feeds of buckets without keys in this partition. The root partition keeps
    * them, because their consumers are part of the root state.
    */
   private void removeFeeds(long firstBucket, long endBucket) {

@@ -175,7 +175,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.FindFeeds(var bucket) -> ChangeRows.feed(rows, bucket).stream().toList();
       case Query.FindFeed(var bucket, var _) -> ChangeRows.feed(rows, bucket);
       case Query.ListChanges(long partition, var bucket, long after, int limit) ->
-          // Those of a partition that has ended are delivered.
+          // Those of a partition that was merged away are delivered.
           partition == PartitionState.boundsOf(rows).number()
               ? ChangeRows.changes(rows, bucket, after, limit)
               : List.of();
@@ -221,7 +221,7 @@ public record QueryEvaluator(Rows rows) {
         .or(() -> account.excess(account.plus(objects, check.length())));
   }
 
-  /** Returns true if the checked part or object replaces another one. */
+  /** Returns true if the checked part or object replaces an existing part or object. */
   private boolean replaces(Bucket bucket, Query.CheckQuota check) {
     if (check.part().isPresent()) {
       var part = check.part().get();

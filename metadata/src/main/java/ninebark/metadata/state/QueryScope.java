@@ -12,7 +12,7 @@ import ninebark.metadata.rows.RowKeys;
 
 /** The partitions that a query concerns. Keys are those of rows in OBJECTS. */
 public sealed interface QueryScope {
-  /** The first partition, which has the root state. */
+  /** The root partition, which has the root state. */
   record Root() implements QueryScope {}
 
   /** The partition with this key. */

@@ -75,7 +75,7 @@ public final class RenamedObjects {
    * Restores the objects that left one partition since a time, while nothing uses the rows. A key
    * that was written again keeps its newer object.
    *
-   * @param rows those of the first partition, or those to which the partition was just added
+   * @param rows those of the root partition, or those to which the partition was just added
    * @param writer changes these rows
    * @param partition the rows of the partition before any merge, which removes deleted parts
    */

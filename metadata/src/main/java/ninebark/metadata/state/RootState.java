@@ -483,7 +483,7 @@ final class RootState {
   }
 
   private Reply.ChangeBucket watchChanges(BucketId id) {
-    // A repetition must not count as a change of settings, after which clients are disconnected.
+    // A retry must not count as a change of settings, after which clients are disconnected.
     var reply =
         batch
             .bucket(id)

@@ -140,7 +140,7 @@ class BackgroundCopyTest {
     assertThat(entriesInFolder("checkpoint")).containsExactly(2);
   }
 
-  /** Otherwise, the next start could not repeat the copy. */
+  /** Otherwise, the next start could not retry the copy. */
   @Test
   void no_later_entry_reaches_the_disk_if_the_copy_fails() throws Exception {
     var copied = copyLater();

@@ -104,7 +104,7 @@ public record ScrubProgress(
   }
 
   /**
-   * Begins a new pass before this one has ended. After a first pass the beginning stays, because
+   * Begins a new pass before the current pass has ended. After a first pass the beginning stays, because
    * the remaining bytes have waited since then.
    */
   public ScrubProgress restart(Instant now) {

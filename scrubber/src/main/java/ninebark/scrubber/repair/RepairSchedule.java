@@ -280,7 +280,7 @@ final class RepairSchedule {
     }
     release(repair.uses);
     if (repair.abandoned) {
-      // Another attempt runs or waits, and will find the shards that this one has written.
+      // Another attempt runs or waits, and will find the shards that this attempt has written.
       return;
     }
     running.remove(plan.loss().stripe());

@@ -48,7 +48,7 @@ public final class WorkerRounds implements Worker {
     } catch (IOException failure) {
       if (!isClosing.getAsBoolean()) {
         var reason =
-            Objects.requireNonNullElse(Failures.describe(failure), "input or output failed");
+            Failures.describe(failure);
         record(reason);
         LOG.warn("{}: failed, and is retried: {}", name, reason);
       }

@@ -630,7 +630,7 @@ final class ContainerLog {
         : Optional.empty();
   }
 
-  /** Seals the open container; the next record opens another one. */
+  /** Seals the open container; the next record opens a new container. */
   void roll() throws IOException {
     if (open.isEmpty()) {
       return;

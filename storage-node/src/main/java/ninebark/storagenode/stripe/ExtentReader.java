@@ -66,7 +66,7 @@ final class ExtentReader implements StripeReader {
     var buffer = await(current.get());
     store.traffic.addRead(current.get().length);
     if (!current.get().fromMemory) {
-      // The disks can read the next piece while this one is in use.
+      // The disks can read the next piece while the current piece is in use.
       prefetch();
     }
     return Optional.of(

@@ -130,7 +130,7 @@ class JoinServerTest {
     }
   }
 
-  /** Returns a token with the address of another one. */
+  /** Returns a token with the address of another token. */
   private static String redirected(String token, String trap) {
     return token.substring(0, token.indexOf('@')) + trap.substring(trap.indexOf('@'));
   }

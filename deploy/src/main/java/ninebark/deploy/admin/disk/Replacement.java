@@ -193,7 +193,7 @@ final class Replacement {
         return CommandLine.ExitCode.OK;
       }
       if (isRestored && System.nanoTime() - restoredNanos > RECOVERY_TIMEOUT.toNanos()) {
-        print("Do not replace another one yet: " + status.headline() + ".");
+        print("Do not replace another disk yet:  " + status.headline() + ".");
         return CommandLine.ExitCode.OK;
       }
       printProgress(

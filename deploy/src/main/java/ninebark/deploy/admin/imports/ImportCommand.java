@@ -19,10 +19,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ninebark import}: moves what other stores export into this one. */
+/** {@code ninebark import}: moves what other stores export into this store. */
 @Command(
     name = "import",
-    description = "Move users and access keys of another store into this one.",
+    description = "Move users and access keys of another store into this store.",
     synopsisSubcommandLabel = "COMMAND")
 public final class ImportCommand extends CommandGroup {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -27,8 +27,7 @@ import ninebark.storagenode.shard.ShardInFile;
  * The store of the lab: one server in the background with 16 folders as drives in 4 AZs, and one
  * object, the sample.
  *
- * <p>Invariant: only files inside a folder that {@link #start} created are changed. The file {@code
- * LAB} there has the id of the store, so that it is of no use beside the data of another one.
+ * <p>Invariant: only files inside a folder that {@link #start} created are changed. The file {@code LAB} there has the id of the store, so that it is of no use beside the data of another store.
  */
 final class LabStore {
   static final int AZS = 4;

@@ -22,10 +22,10 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ninebark replicate}: keeps copies of buckets in another store. */
+/** {@code ninebark replicate}: replicates buckets to another store. */
 @Command(
     name = "replicate",
-    description = "Keep copies of buckets in another Ninebark, for example at a second site.",
+    description = "Replicate buckets to another Ninebark, for example at a second site.",
     synopsisSubcommandLabel = "COMMAND")
 public final class ReplicateCommand extends CommandGroup {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -37,7 +37,7 @@ public final class ReplicateCommand extends CommandGroup {
   }
 
   /**
-   * @param environment the variables that may contain an access key of the other store
+   * @param environment the variables that may contain an access key of the target
    */
   public ReplicateCommand(Map<String, String> environment) {
     this.environment = environment;
@@ -46,14 +46,14 @@ public final class ReplicateCommand extends CommandGroup {
   @Command(
       name = "start",
       description = {
-        "Copy buckets to another store, and from then on each change. Without --buckets, new"
-            + " buckets, users and their rights are copied too.",
+        "Replicate buckets to another store, and from then on each change. Without --buckets, new"
+            + " buckets, users and their rights are replicated too.",
         "",
-        "Creates missing buckets there with their settings, and turns on versioning here and there."
+        "Creates missing buckets there with their settings, and turns on versioning at both sites."
             + " Versions keep their ids, times, metadata, tags and locks. Run the same command at"
-            + " the other store to copy in both directions; then applications may write to both.",
+            + " the other store to replicate in both directions; then applications may write to both.",
         "",
-        "With a bucket in the address, this makes a backup of all buckets in that one. Any store"
+        "With a bucket in the address, this makes a backup of all buckets in that bucket. Any store"
             + " that speaks S3 can have it. 'ninebark restore --from' restores it.",
         "",
         "Examples:",
@@ -67,14 +67,14 @@ public final class ReplicateCommand extends CommandGroup {
               required = true,
               paramLabel = "URL",
               description =
-                  "Address of the other store's S3 endpoint, for a backup with /BUCKET or"
+                  "Address of the target's S3 endpoint, for a backup with /BUCKET or"
                       + " /BUCKET/FOLDER.")
           URI to,
       @Option(
               names = "--to-profile",
               paramLabel = "NAME",
               description =
-                  "Profile of the AWS CLI with an access key of the other store (default: the"
+                  "Profile of the AWS CLI with an access key of the target (default: the"
                       + " variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default"
                       + " profile).")
           Optional<String> profile,
@@ -123,12 +123,12 @@ public final class ReplicateCommand extends CommandGroup {
                         store,
                         TIMEOUT),
                 ReplicationView.class);
-        report("bucket " + bucket + ": is being copied");
-        started.omitted().forEach(setting -> report("  not copied: " + setting));
+        report("bucket " + bucket + ": is being replicated");
+        started.omitted().forEach(setting -> report("  not replicated: " + setting));
         differences.addAll(started.differences());
       } catch (RefusedException refused) {
-        // The others can still be copied.
-        report("not copied: " + refused.getMessage());
+        // The others can still be replicated.
+        report("not replicated: " + refused.getMessage());
         isComplete = false;
       }
     }
@@ -136,7 +136,7 @@ public final class ReplicateCommand extends CommandGroup {
     if (!isComplete) {
       return ExitCode.SOFTWARE;
     }
-    print("'ninebark replicate status' shows what still has to be copied.\n");
+    print("'ninebark replicate status' shows what still has to be replicated.\n");
     return ExitCode.OK;
   }
 
@@ -163,12 +163,12 @@ public final class ReplicateCommand extends CommandGroup {
     return selected;
   }
 
-  @Command(name = "stop", description = "Copy no more changes. The copies stay.")
+  @Command(name = "stop", description = "Replicate no more changes. What the target has stays.")
   int stop(
       @Option(
               names = "--to",
               paramLabel = "URL",
-              description = "Only end the copies to this address (default: to all).")
+              description = "Only end the replication to this address (default: to all).")
           Optional<URI> to,
       @Mixin BucketPatterns buckets,
       @Mixin AdminOptions server)
@@ -187,12 +187,12 @@ public final class ReplicateCommand extends CommandGroup {
                       ReplicationPages.STOP,
                       Map.of(
                           ReplicationPages.BUCKET, bucket, ReplicationPages.ENDPOINT, endpoint)));
-      report("bucket " + bucket + ": is no longer copied");
+      report("bucket " + bucket + ": is no longer replicated");
     }
     return ExitCode.OK;
   }
 
-  @Command(name = "status", description = "Show how far the copies are behind.")
+  @Command(name = "status", description = "Show how far the targets are behind.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
         to -> to.query(ReplicationPages.STATE, Map.of()),

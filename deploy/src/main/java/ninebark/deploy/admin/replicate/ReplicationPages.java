@@ -30,17 +30,16 @@ import ninebark.storagenode.Failures;
 import tools.jackson.core.JacksonException;
 
 /**
- * The admin pages about copies of buckets in other stores. Threads: safe.
+ * The admin pages about the replication of buckets to other stores. Threads: safe.
  *
  * <ul>
- *   <li>{@code GET /replication}: all buckets, with the state of their copies
- *   <li>{@code POST /replication/start?bucket=}: copies a bucket to the {@link OtherStore} in the
- *       request body
+ *   <li>{@code GET /replication}: all buckets, with the state of their replication
+ *   <li>{@code POST /replication/start?bucket=}: replicates a bucket to the {@link OtherStore} in the request body
  *   <li>{@code POST /replication/stop?bucket=}: ends that
  * </ul>
  *
- * @param buckets starts and ends the copies
- * @param identities copies users and their rights
+ * @param buckets enables and disables replication
+ * @param identities replicates users and their rights
  */
 public record ReplicationPages(
     Index index, CopiedBuckets buckets, CopiedIdentities identities, InstantSource clock) {
@@ -57,7 +56,7 @@ public record ReplicationPages(
         STATE,
         AdminPage.get(AdminAction.GET_STATUS, _ -> Response.json(state())),
         START,
-        // The other store gets all secret keys.
+        // The target gets all secret keys.
         AdminPage.post(AdminAction.EXPORT_IDENTITIES, this::start),
         STOP,
         AdminPage.post(AdminAction.MANAGE_ORIGINS, this::stop));

@@ -14,9 +14,9 @@ import ninebark.storagenode.units.Amounts;
 /**
  * Response of the admin pages about replication.
  *
- * @param users the copies of users and their rights in other stores, without names of buckets
- * @param arrivals the other sites whose changes are copied to this one
- * @param omitted sentences about settings of a bucket that were not copied
+ * @param users the replication of users and their rights, without names of buckets
+ * @param arrivals the other sites whose changes are replicated to this site
+ * @param omitted sentences about settings of a bucket that were not replicated
  * @param differences sentences about what differs between this store and a backup
  */
 record ReplicationView(
@@ -39,18 +39,17 @@ record ReplicationView(
   }
 
   /**
-   * Another site whose changes are copied to this one.
+   * Another site whose changes are replicated to this site.
    *
    * @param address from which they come
-   * @param complete time until which all changes there have arrived; empty until what existed
-   *     before has arrived
+   * @param complete time until which all changes of the source have arrived; empty until what existed before has arrived
    */
   record Arrival(String address, Optional<Instant> complete, long ageSeconds) {
     private String text() {
       if (complete.isEmpty()) {
-        return "Copies from %s: what exists there already is still arriving.%n".formatted(address);
+        return "Replication from %s: what exists at the source already is still arriving.%n".formatted(address);
       }
-      return "Copies from %s: all changes until %s have arrived, %s ago.%s%n"
+      return "Replication from %s: all changes until %s have arrived, %s ago.%s%n"
           .formatted(
               address,
               complete.get().truncatedTo(ChronoUnit.SECONDS),
@@ -60,14 +59,13 @@ record ReplicationView(
   }
 
   /**
-   * A bucket and one of its copies.
+   * A bucket and one of its targets.
    *
-   * @param target ARN; empty if the bucket is not copied
-   * @param waiting changes of objects and settings that have not been copied; empty while the whole
-   *     bucket is copied
+   * @param target ARN; empty if the bucket is not replicated
+   * @param waiting changes of objects and settings that have not been replicated; empty during a resync
    * @param delaySeconds age of the oldest of them
-   * @param refused versions that cannot be copied
-   * @param failure why copying fails, if it does
+   * @param refused versions that cannot be replicated
+   * @param failure why replication fails, if it does
    */
   record Row(
       String bucket,
@@ -81,18 +79,18 @@ record ReplicationView(
         return "fails: " + failure.get();
       }
       if (waiting.isEmpty()) {
-        return "what exists already is being copied";
+        return "what exists already is being replicated";
       }
       if (delaySeconds >= LATE_SECONDS) {
         return "late";
       }
       return refused == 0
           ? "ok"
-          : Amounts.count(refused, "version") + " cannot be copied: see their status FAILED";
+          : Amounts.count(refused, "version") + " cannot be replicated: see their status FAILED";
     }
   }
 
-  /** Returns only the buckets that are copied. */
+  /** Returns only the buckets that are replicated. */
   ReplicationView replicated() {
     return new ReplicationView(
         buckets.stream().filter(row -> row.target().isPresent()).toList(),
@@ -107,9 +105,9 @@ record ReplicationView(
     var received = arrivals.stream().map(Arrival::text).collect(Collectors.joining());
     if (copied.isEmpty()) {
       return received
-          + "No bucket is copied to another store. See 'ninebark replicate start --help'.\n";
+          + "No bucket is replicated to another store. See 'ninebark replicate start --help'.\n";
     }
-    var table = new Table("bucket", "copied to", "changes to copy", "behind by", "state");
+    var table = new Table("bucket", "target", "waiting changes", "behind by", "state");
     for (var row : Stream.concat(users.stream(), copied.stream()).toList()) {
       table.row(
           row.bucket().isEmpty() ? "(users and rights)" : row.bucket(),
@@ -127,9 +125,9 @@ record ReplicationView(
         + (received.isEmpty() ? "" : "\n" + received)
         + (others.isEmpty()
             ? ""
-            : "\nNot copied: "
+            : "\nNot replicated: "
                 + others
                 + (users.isEmpty() ? "" : ". New ones will be within seconds")
-                + ". 'ninebark replicate start' copies them too.\n");
+                + ". 'ninebark replicate start' replicates them too.\n");
   }
 }

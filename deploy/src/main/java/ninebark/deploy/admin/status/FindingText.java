@@ -213,7 +213,7 @@ enum FindingText {
           + " then"),
   REPLICATION_FAILS(
       Level.WARNING,
-      "changes of {bucket photos} are not copied to {arn:minio:replication::other-9000:photos}"
+      "changes of {bucket photos} are not replicated to {arn:minio:replication::other-9000:photos}"
           + " since {5 min}: {connection refused}{}",
       "repair the connection or the other store; all changes are copied then"),
   VERSIONS_NOT_REPLICATED(

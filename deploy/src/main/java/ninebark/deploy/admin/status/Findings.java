@@ -32,7 +32,7 @@ final class Findings {
   /** Lifecycle rules are applied once a day, so an action is late after two. */
   private static final Duration LIFECYCLE_LATE = Duration.ofDays(2);
 
-  /** Tools that renew certificates do so weeks before, so this means that one has failed. */
+  /** Tools that renew certificates do so weeks before, so this means that a renewal has failed. */
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
 
   /** A worker fails for a short time whenever a disk or the index is unavailable. */

@@ -29,7 +29,7 @@ sealed interface Replicas {
    * The only replica is in this process.
    *
    * @param mirrors its protection by mirrors
-   * @param failedFolder the configured data folder if the server had to use another one
+   * @param failedFolder the configured data folder if the server had to use another folder
    */
   record Single(IndexMirrors.State mirrors, Optional<Path> failedFolder) implements Replicas {}
 
@@ -54,7 +54,7 @@ sealed interface Replicas {
               .toList());
     }
 
-    /** Returns these replicas, which have the first partition, and those of each other one. */
+    /** Returns these replicas, which have the root partition, and those of each other one. */
     Stream<Reported> groups(List<PartitionList.Row> partitions) {
       return Stream.concat(
           Stream.of(this),

@@ -79,7 +79,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param nodes no storage nodes if the disks are in this process
    * @param replicas empty if the only index replica is in this process
    * @param mirrors the protection of the only replica by mirrors
-   * @param failedFolder the configured data folder if the server had to use another one
+   * @param failedFolder the configured data folder if the server had to use another folder
    * @param erasesEarly returns true while deleted data is freed before its grace period ends
    * @param networkFaultPercent see {@link FailedDisks#overdue}
    * @param scrubInterval maximum age of data that was not read

@@ -73,7 +73,7 @@ public record StatusView(
   record Index(Optional<String> error, List<Replica> replicas, List<Partition> partitions) {}
 
   /**
-   * @param number 0 for the first partition
+   * @param number 0 for the root partition
    * @param objects number of objects and other versions
    * @param leader name of the replica that leads
    * @param problem why the partition should be split, or cannot be

@@ -36,7 +36,7 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
   private static final Pattern VERSION =
       Pattern.compile("[0-9a-f]{" + 2 * RootKeys.KEY_BYTES + "}");
 
-  /** Work after a rotation has changed the file. It is repeated if it fails. */
+  /** Work after a rotation has changed the file. It is retried if it fails. */
   public interface AfterSave {
     void run() throws IOException;
   }

@@ -154,7 +154,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
     return UUID.fromString(match.group(1));
   }
 
-  /** Refuses a folder with foreign files, so that a wrong path does no harm. */
+  /** Refuses a folder with foreign files, so that a wrong path destroys nothing. */
   private static void refuseForeignFiles(Path root) throws IOException {
     var found = foreignContent(root, Set.of(LOCK, RECOVERY_LOCK));
     if (found.isPresent()) {

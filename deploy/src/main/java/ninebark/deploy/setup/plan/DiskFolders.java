@@ -39,8 +39,7 @@ public final class DiskFolders {
   private static final Logger LOG = LoggerFactory.getLogger(DiskFolders.class);
 
   /**
-   * Folder of a disk for the data folder of the server: if the server has no other one, or if the
-   * device of the other one has failed.
+   * Folder of a disk for the data folder of the server: if the server has no other folder, or if the device of its usual folder has failed.
    */
   private static final String SUBSTITUTE = "server";
 
@@ -53,8 +52,7 @@ public final class DiskFolders {
   private DiskFolders() {}
 
   /**
-   * Returns the data folder of a server that has no other place than its disks. It is on the first
-   * disk, until that one fails.
+   * Returns the data folder of a server that has no other place than its disks. It is on the first disk, until that disk fails.
    */
   public static Path dataFolderOn(List<Path> disks) {
     return disks.getFirst().resolve(SUBSTITUTE);

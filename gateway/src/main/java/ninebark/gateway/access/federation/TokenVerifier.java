@@ -47,7 +47,7 @@ public final class TokenVerifier {
 
   private static final Duration KEY_LIFETIME = Duration.ofMinutes(5);
 
-  /** Longest time for which a request waits while another one fetches the keys. */
+  /** Longest time for which a request waits while another request fetches the keys. */
   private static final Duration KEY_TIMEOUT = Duration.ofSeconds(15);
 
   /** Two fetches may happen in this time, so that forged tokens cannot flood a provider. */

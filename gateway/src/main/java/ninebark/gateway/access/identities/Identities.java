@@ -63,7 +63,7 @@ public final class Identities
   /** Tokens have some hundred characters, or some thousand with session policies. */
   private static final long SESSION_CACHE_CHARACTERS = 4L << 20;
 
-  /** Each repetition means that another change succeeded. */
+  /** Each retry means that another change succeeded. */
   private static final int MAX_ATTEMPTS = 100;
 
   private final Accounts configured;
@@ -210,7 +210,7 @@ public final class Identities
             });
   }
 
-  /** Lets the index enforce the quotas of accounts among some rows. Repeating it does no harm. */
+  /** Lets the index enforce the quotas of accounts among some rows. It is idempotent. */
   void enforceQuotas(Collection<String> rows) throws IOException {
     for (var row : rows) {
       if (current.snapshot.find(row).orElse(null) instanceof IamResource.AccountQuota set) {
@@ -355,8 +355,7 @@ public final class Identities
   }
 
   /**
-   * Runs an action on the identities of an account and commits its changes. The action is repeated
-   * if another change was committed meanwhile.
+   * Runs an action on the identities of an account and commits its changes. The action is retried if another change was committed meanwhile.
    */
   public <T> T change(AccountId account, Function<IdentityDraft, T> action) throws IOException {
     return commit(
@@ -376,8 +375,7 @@ public final class Identities
   record Change<T>(T result, Map<String, Optional<String>> documents) {}
 
   /**
-   * Commits a change of the newest identities. The action is repeated if another change was
-   * committed meanwhile.
+   * Commits a change of the newest identities. The action is retried if another change was committed meanwhile.
    */
   <T> T commit(Function<IdentitySnapshot, Change<T>> action) throws IOException {
     return commit(ClientId.current(), action);
@@ -448,7 +446,7 @@ public final class Identities
   }
 
   /**
-   * Adds identities of another store to the account that owns this one, as one change.
+   * Adds identities of another store to the account that owns this store, as one change.
    *
    * @return the identities that cannot be added
    */

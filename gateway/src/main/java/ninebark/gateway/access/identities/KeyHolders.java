@@ -172,7 +172,7 @@ public final class KeyHolders {
 
   static KeyHolder ofDirectoryUser(
       Account account, String name, KeyHolder.Token token, Permissions permissions) {
-    // Names of other federated users have no slash, so none of them can equal this one.
+    // Names of other federated users have no slash, so none of them can equal this name.
     var arn = federatedArn(account.id().number(), "ldap/" + name);
     return new KeyHolder(
         new Caller(account.names(), arn, arn, Optional.empty()),

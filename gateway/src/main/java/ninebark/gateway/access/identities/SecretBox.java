@@ -90,7 +90,7 @@ public final class SecretBox {
     return open(0, purpose, sealedText);
   }
 
-  /** Returns the text; empty also if a version before this one of the root key encrypted it. */
+  /** Returns the text; empty also if an earlier version of the root key encrypted it. */
   Optional<String> open(int firstVersion, Purpose purpose, String sealedText) {
     var versions = rootKeys.versions();
     for (int at = versions.size() - 1; at >= firstVersion; at--) {

@@ -18,15 +18,14 @@ import ninebark.gateway.access.identities.Identities.Change;
 import ninebark.metadata.Query;
 
 /**
- * Exchanges the changes of identities and encryption keys with another store, so that both have the
- * same ones. Root users whose keys are in a file, and keys that a store made itself, stay apart.
+ * Replicates identities and encryption keys between two sites, in both directions. Root users whose keys are in a file, and keys that a store made itself, stay apart.
  * Threads: safe.
  */
 public record SharedIdentities(Identities identities, SecretBox secrets) {
   /** Far below the largest request body, which one identity more must not exceed. */
   private static final int GROUP_CHARACTERS = 500_000;
 
-  /** The other store. */
+  /** The target. */
   @FunctionalInterface
   public interface Receiver {
     /**
@@ -49,7 +48,7 @@ public record SharedIdentities(Identities identities, SecretBox secrets) {
   /**
    * State of the exchange.
    *
-   * @param epoch the last epoch of the changes that the other store has
+   * @param epoch the last epoch of the changes that the target has
    * @param different as in {@link Merged}
    */
   public record Sent(long epoch, Map<String, String> different) {
@@ -136,7 +135,7 @@ public record SharedIdentities(Identities identities, SecretBox secrets) {
   }
 
   /**
-   * Merges changes of another store. Repeating it changes nothing.
+   * Merges changes of a source. It is idempotent.
    *
    * @throws IamException if the changes are not valid
    */
@@ -150,7 +149,7 @@ public record SharedIdentities(Identities identities, SecretBox secrets) {
             .document()
             .filter(text -> !hasName(other.getKey(), text))
             .isPresent()) {
-          throw new IllegalArgumentException("the name in the document is another one");
+          throw new IllegalArgumentException("the document has another name");
         }
       }
     } catch (RuntimeException invalid) {
@@ -194,7 +193,7 @@ public record SharedIdentities(Identities identities, SecretBox secrets) {
             if (!identity.map(IamResourceFormat::encode).equals(own.document())) {
               documents.put(name, identity.map(this::sealed));
             }
-            // Also if nothing else changes: these are the times of the other store's changes.
+            // Also if nothing else changes: these are the times of the source's changes.
             if (!result.times().equals(own.times()) || documents.containsKey(name)) {
               documents.put(
                   ChangeTimes.ROW + name, Optional.of(IamResourceFormat.encode(result.times())));
@@ -237,7 +236,7 @@ public record SharedIdentities(Identities identities, SecretBox secrets) {
       identities.put(name, identity);
     }
 
-    /** Returns this store's identity, also if only the other store has renamed it. */
+    /** Returns this store's identity, also if only the source has renamed it. */
     private SharedIdentity renamed(String name, SharedIdentity own, SharedIdentity other) {
       return other
           .document()

@@ -18,9 +18,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * An identity as two stores exchange it, to merge their changes. The later change of each part
- * wins: an access key or a right that was removed stays removed, even if the other store has
- * changed something else of the same user later. So both stores end with the same identity, in
+ * An identity as two stores exchange it, to merge their changes. Of each part, the last writer wins: an access key or a right that was removed stays removed, even if the other store has changed something else of the same user later. So both stores end with the same identity, in
  * whatever order and however often they receive it. Pure.
  *
  * @param document its secrets are not encrypted; empty if there is no identity of this name

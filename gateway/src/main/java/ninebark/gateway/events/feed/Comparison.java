@@ -10,33 +10,33 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.ChangePosition;
 
 /**
- * The comparison of a bucket with its copy, which begins again after each gap.
+ * The resync of a bucket with its target: it compares both, and replicates what differs. It begins again after each gap.
  *
- * <p>A finished comparison covers the earlier changes of all feeds, apart from deletions. So those
+ * <p>A finished resync covers the earlier changes of all feeds, apart from deletions. So those
  * that are still kept are sent, and the others are no new gap.
  *
  * <p>Threads: one at a time.
  */
 final class Comparison {
-  /** Time of one step. Each waits for its last copies, and begins new listings. */
+  /** Time of one step. Each waits for its last transfers, and begins new listings. */
   private static final Duration STEP_TIME = Duration.ofSeconds(30);
 
   private final ComparisonSteps steps = new ComparisonSteps(STEP_TIME);
 
-  /** Empty unless a comparison is running. */
+  /** Empty unless a resync is running. */
   private Optional<Start> start = Optional.empty();
 
-  /** The newest change before the last finished comparison began, by partition. */
+  /** The newest change before the last finished resync began, by partition. */
   private final Map<Long, Long> covered = new HashMap<>();
 
   /**
    * The state before the first step.
    *
-   * @param gaps the reason for the comparison
+   * @param gaps the reason for the resync
    */
   record Start(List<Consumer.Gap> gaps, List<ChangeFeed> feeds) {}
 
-  /** Returns the steps, in which the consumer keeps its bookmark. */
+  /** Returns the steps, in which the consumer keeps its cursor. */
   ComparisonSteps steps() {
     return steps;
   }
@@ -45,7 +45,7 @@ final class Comparison {
     return start.isPresent();
   }
 
-  /** Returns the start of the running comparison. */
+  /** Returns the start of the running resync. */
   Start start() {
     return start.orElseThrow();
   }
@@ -60,7 +60,7 @@ final class Comparison {
     return steps.runNext(consumer, start().gaps());
   }
 
-  /** Gives up the comparison if rules were set since it began, as by a new request. */
+  /** Gives up the resync if rules were set since it began, as by a new request. */
   void dropIfOutdated(List<ChangeFeed> current) {
     start = start.filter(began -> epoch(began.feeds()) == epoch(current));
   }
@@ -76,7 +76,7 @@ final class Comparison {
     current.forEach(feed -> covered.put(feed.partition(), position.of(feed)));
   }
 
-  /** Returns the number of the newest covered change. Up to it, a gap needs no other comparison. */
+  /** Returns the number of the newest covered change. Up to it, a gap needs no other resync. */
   long lastCovered(ChangeFeed feed) {
     return covered.getOrDefault(feed.partition(), 0L);
   }

@@ -5,8 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Divides the comparison of a bucket with its copy into steps. After a failure only the last step
- * is repeated, and between steps other buckets take their turn. Threads: one at a time.
+ * Divides the resync of a bucket with its target into steps. After a failure only the last step is retried, and between steps other buckets take their turn. Threads: one at a time.
  */
 public final class ComparisonSteps {
   private final long stepNanos;
@@ -17,10 +16,10 @@ public final class ComparisonSteps {
   /**
    * The result of the finished steps.
    *
-   * @param isInCopy true if all keys of the bucket are finished, and those of the copy follow
+   * @param isInCopy true if all keys of the source are finished, and those of the target follow
    * @param after the last finished key; empty before the first one
-   * @param copiedCount versions that were copied
-   * @param refusedCount versions that cannot be copied
+   * @param replicatedCount versions that were copied
+   * @param refusedCount versions that cannot be replicated
    */
   public record Bookmark(boolean isInCopy, String after, long copiedCount, long refusedCount) {
     static final Bookmark START = new Bookmark(false, "", 0, 0);
@@ -33,7 +32,7 @@ public final class ComparisonSteps {
     stepNanos = stepTime.toNanos();
   }
 
-  /** Runs the next step. Returns true if the comparison is finished. */
+  /** Runs the next step. Returns true if the resync is finished. */
   public boolean runNext(Consumer consumer, List<Consumer.Gap> gaps)
       throws IOException, InterruptedException {
     isPaused = false;
@@ -56,7 +55,7 @@ public final class ComparisonSteps {
     return System.nanoTime() - beganNanos >= stepNanos;
   }
 
-  /** Ends the current step before the end of the comparison. */
+  /** Ends the current step before the end of the resync. */
   public void pauseAt(Bookmark reached) {
     bookmark = reached;
     isPaused = true;

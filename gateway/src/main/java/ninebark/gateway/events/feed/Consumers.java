@@ -10,8 +10,7 @@ public interface Consumers extends AutoCloseable {
   boolean include(String name);
 
   /**
-   * Returns the store in which a consumer keeps a copy of the bucket; empty if it keeps no copy. A
-   * copy is compared with the bucket after a gap. All copies in one store share its limits.
+   * Returns the store to which a consumer replicates the bucket; empty if it does not replicate. A target is resynced after a gap. All targets in one store share its limits.
    */
   default Optional<String> storeOfCopy(String name) {
     return Optional.empty();
@@ -20,7 +19,7 @@ public interface Consumers extends AutoCloseable {
   /**
    * Returns a consumer of a bucket's changes, with the bucket's newest rules.
    *
-   * @param steps for a consumer that compares the bucket with its copy after a gap
+   * @param steps for a consumer that resyncs its target after a gap
    * @throws IOException if it cannot receive anything now
    */
   Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException;

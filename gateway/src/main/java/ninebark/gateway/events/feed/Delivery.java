@@ -121,7 +121,7 @@ final class Delivery {
       counters.failures().increment();
       if (failuresInRow == 0) {
         LOG.warn(
-            "{} of bucket {} to {}: failed, and will be repeated: {}",
+            "{} of bucket {} to {}: failed, and will be retried: {}",
             counters.work(),
             recipient.bucket(),
             recipient.name(),
@@ -229,7 +229,7 @@ final class Delivery {
     return failuresInRow == 0 && unread <= MAX_NEW_CHANGES ? Turn.NEW_CHANGES : Turn.BACKLOG;
   }
 
-  /** Returns the feeds with the newest rules and partitions, and drops an outdated comparison. */
+  /** Returns the feeds with the newest rules and partitions, and drops an outdated resync. */
   private List<ChangeFeed> prepareTurn() throws IOException {
     var listed = listedFeeds;
     boolean asksForComparison = recipient.mustBeginAgain(listed);
@@ -238,7 +238,7 @@ final class Delivery {
     }
     var current = findFeeds();
     comparison.dropIfOutdated(current);
-    // The comparison that the listed feeds ask for may have ended meanwhile.
+    // The resync that the listed feeds ask for may have ended meanwhile.
     return asksForComparison ? withCurrentState(listed, current) : listed;
   }
 
@@ -373,7 +373,7 @@ final class Delivery {
     return isLast && gaps.isEmpty();
   }
 
-  /** Reports gaps to the consumer. A copy learns of them in the steps of a comparison. */
+  /** Reports gaps to the consumer. A replication target catches up in the steps of a resync. */
   private void reportGaps(List<Consumer.Gap> gaps, Consumer consumer)
       throws IOException, InterruptedException {
     if (consumers.storeOfCopy(recipient.name()).isPresent()) {
@@ -384,7 +384,7 @@ final class Delivery {
     }
   }
 
-  /** Runs one step of the comparison. */
+  /** Runs one step of the resync. */
   private void compare(Consumer consumer) throws IOException, InterruptedException {
     noteWaiting();
     boolean isLast = comparison.runStep(consumer);

@@ -17,7 +17,7 @@ record DeliveryCounters(String work, Counter sent, Counter failures, Counter mis
             .description("Changes that their receivers have accepted")
             .register(meters),
         Counter.builder(name + ".failures")
-            .description("Failed attempts to send changes; they are repeated")
+            .description("Failed attempts to send changes; they are retried")
             .register(meters),
         Counter.builder(name + ".missed")
             .description("Changes that were not sent, because a receiver failed for too long")

@@ -11,7 +11,7 @@ record Recipient(BucketId id, String bucket, String name) {
     return feed.positions().get(name);
   }
 
-  /** Returns true if the consumer shall get everything that exists, by a comparison. */
+  /** Returns true if the consumer shall get everything that exists, by a resync. */
   boolean mustBeginAgain(List<ChangeFeed> feeds) {
     return feeds.stream().anyMatch(feed -> positionIn(feed) == ChangeFeed.NOTHING);
   }

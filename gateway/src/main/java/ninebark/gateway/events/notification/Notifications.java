@@ -117,7 +117,7 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
       }
     }
 
-    /** Returns the message about the first change that a rule selects, from this one on. */
+    /** Returns the message about the first change that a rule selects, from this change on. */
     private Optional<Message> firstMessage(Optional<Change> from, Series series) {
       for (var change = from; change.isPresent(); change = series.next(false)) {
         var message = message(change.get());

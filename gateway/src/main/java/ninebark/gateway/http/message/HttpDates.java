@@ -25,7 +25,7 @@ public final class HttpDates {
     "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"
   };
 
-  /** Years of two digits are from this one on. */
+  /** Years of two digits are from this year on. */
   private static final int FIRST_SHORT_YEAR = 1980;
 
   private static final Instant FIRST = Instant.parse("0000-01-01T00:00:00Z");

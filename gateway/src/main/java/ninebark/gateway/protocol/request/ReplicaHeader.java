@@ -3,9 +3,7 @@ package ninebark.gateway.protocol.request;
 import ninebark.gateway.http.message.Headers;
 
 /**
- * The header of requests by which another store copies its changes to this one. These changes are
- * not copied on, so two stores can copy to each other. Responses to HeadBucket have it too, so that
- * the other store knows that this one understands it, also behind a proxy. Pure.
+ * The header of requests by which a source replicates its changes to this store. These changes are not replicated further, so two stores can replicate to each other. Responses to HeadBucket have it too, so that the source knows that the target understands it, also behind a proxy. Pure.
  */
 public final class ReplicaHeader {
   public static final String NAME = "x-amz-ninebark-replica";
@@ -13,7 +11,7 @@ public final class ReplicaHeader {
   /** Marks the requests. */
   public static final Headers VALUE = Headers.builder().add(NAME, "true").build();
 
-  /** Marks those of a restored backup: they keep their ids and times too, but are copied on. */
+  /** Marks those of a restored backup: they keep their ids and times too, but are replicated further. */
   public static final Headers RESTORED = Headers.builder().add(NAME, "restored").build();
 
   private ReplicaHeader() {}

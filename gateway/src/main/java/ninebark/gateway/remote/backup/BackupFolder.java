@@ -19,7 +19,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.WrongKeyException;
 
 /**
- * A folder in a bucket of another store, which contains the backup of this one:
+ * A folder in a bucket of another store, which contains the backup of this store:
  *
  * <ul>
  *   <li>{@code .ninebark/store}: the id of this store
@@ -46,7 +46,7 @@ public record BackupFolder(
   /**
    * Reserves the folder for a store.
    *
-   * @throws IOException if it has the backup of another one
+   * @throws IOException if it has the backup of another store
    */
   void reserve(UUID id) throws IOException, InterruptedException {
     var found = read(STORE).map(text -> new String(text, StandardCharsets.UTF_8));

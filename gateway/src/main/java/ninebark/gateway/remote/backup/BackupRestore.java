@@ -35,8 +35,7 @@ import ninebark.gateway.services.minio.MinioArchive;
 import ninebark.metadata.AccountId;
 
 /**
- * Brings the users and buckets of a backup to a store. What the store has already is left alone, so
- * an interrupted restore can be repeated. Threads: one.
+ * Brings the users and buckets of a backup to a store. What the store has already is left alone, so an interrupted restore can be retried. Threads: one.
  *
  * @param to the store that gets them
  */

@@ -38,7 +38,7 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
   /**
    * Returns the version that a response describes.
    *
-   * @param copy its key in this store, and its id in the other one, if known
+   * @param copy its key in this store, and its id in the backup's store, if known
    */
   static KeptVersion of(ListedVersion copy, S3Client.Response<?> response) throws IOException {
     var encryption = response.header(ENCRYPTION);
@@ -69,7 +69,7 @@ record KeptVersion(ListedVersion copy, ListedVersion original, Optional<String> 
     }
   }
 
-  /** Returns true if an object of this store is a copy in the backup of another one. */
+  /** Returns true if an object of this store is a copy in the backup of another store. */
   static boolean isIn(ObjectInfo object) {
     return object.headers().stream()
         .anyMatch(header -> header.name().equalsIgnoreCase(metadata(ImportHeaders.VERSION_ID)));

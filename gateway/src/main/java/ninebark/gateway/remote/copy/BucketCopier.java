@@ -128,7 +128,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
    * Gives a bucket a setting that it lacks.
    *
    * @param document as {@link #read} returns it
-   * @return why it has another one
+   * @return why the new store has a different setting
    */
   public Optional<Omission> copy(String bucket, BucketSetting setting, String document)
       throws IOException, InterruptedException {
@@ -210,7 +210,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
         expected.isEmpty()
             ? place.omission("only the new store has one", removal)
             : place.omission(
-                "the new store has another one, which stays",
+                "the new store has a different setting, which stays",
                 "to replace it: " + removal + ", then " + again(from)));
   }
 

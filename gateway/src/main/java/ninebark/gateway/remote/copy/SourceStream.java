@@ -14,7 +14,7 @@ import ninebark.gateway.http.message.Headers;
 
 /**
  * Reads a range of an object from the old store. If the connection breaks or stands still, it
- * continues with another request for the rest. Threads: one; another one may close it.
+ * continues with another request for the rest. Threads: one; another thread may close it.
  */
 public final class SourceStream extends InputStream {
   /** The most requests without a byte in between. */

@@ -250,7 +250,7 @@ public final class Migration {
         report.add(kind, bucket.name(), version, refused.getMessage());
         return changes;
       } catch (IOException failed) {
-        // A later version must not come before this one.
+        // A later version must not come before this version.
         report.add(Kind.FAILED, bucket.name(), version, Failures.describe(failed));
         return changes;
       }

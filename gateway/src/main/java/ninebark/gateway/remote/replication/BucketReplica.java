@@ -61,8 +61,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a bucket of another store equal to one of this store. For each change, it copies the
- * version as it is now, so a repeated or late change does no harm. Threads: safe.
+ * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the version as it is now, so retried and late changes are idempotent. Threads: safe.
  */
 final class BucketReplica implements Consumer {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
@@ -81,7 +80,7 @@ final class BucketReplica implements Consumer {
       ReplicaHeader.VALUE.and(
           Headers.builder().add("x-amz-bypass-governance-retention", "true").build());
 
-  /** The other store has the version already. */
+  /** The target has the version already. */
   private static final String IS_THERE = "ConditionalRequestConflict";
 
   /** Errors that every request gets. */
@@ -89,7 +88,7 @@ final class BucketReplica implements Consumer {
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
 
   /**
-   * New refusals after which a step of a comparison is repeated later. So a refusal of everything
+   * New refusals after which a step of a resync is retried later. So a refusal of everything
    * that ends soon leaves at most so many versions out, with the status FAILED.
    */
   private static final int MAX_NEW_REFUSALS = 100;
@@ -99,13 +98,13 @@ final class BucketReplica implements Consumer {
 
   private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
 
-  /** Asks for the other store's default key. */
+  /** Asks for the target's default key. */
   private static final Headers DEFAULT_KMS_KEY = ObjectEncryption.withKmsKey(ObjectKeys.S3_ALIAS);
 
-  /** Time in which no other process takes over and copies a deletion. */
+  /** Time in which no other process takes over and replicates a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
 
-  /** Two sites that repeat a change of the same version pause at random, so that one is last. */
+  /** Two sites that retry a change of the same version pause at random, so that one is last. */
   private static final long MAX_CONFLICT_PAUSE_MILLIS = 500;
 
   private final Index index;
@@ -125,16 +124,16 @@ final class BucketReplica implements Consumer {
   private final ComparisonSteps steps;
   private final Refusals refusals;
 
-  /** True if the other store gets the KMS keys of this one. */
+  /** True if the target gets the KMS keys of the source. */
   private final boolean getsKeys;
 
   /**
-   * @param encryption returns the headers that give a copy the KMS key of an object
-   * @param own reads this store
+   * @param encryption returns the headers that give a replica the KMS key of an object
+   * @param own reads the source
    * @param other writes to the store of the target
    * @param cipher decrypts small objects
-   * @param parallelCount the most keys whose versions are copied at the same time
-   * @param memory of all copies to the place of the target, in KiB
+   * @param parallelCount the most keys whose versions are replicated at the same time
+   * @param memory of all transfers to the place of the target, in KiB
    */
   BucketReplica(
       Index index,
@@ -215,7 +214,7 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  /** Returns true if the other store works and knows the access key, but refuses one request. */
+  /** Returns true if the target works and knows the access key, but refuses one request. */
   private boolean concernsObject(S3Client.RefusedException refused) {
     return refused.isOf(other)
         && (refused.status() == BAD_REQUEST || refused.status() == FORBIDDEN)
@@ -234,9 +233,9 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Copies versions. Small ones share one request, because requests take more time than bytes.
+   * Replicates versions. Small ones share one request, because requests take more time than bytes.
    *
-   * @return the number of versions that the other store has now
+   * @return the number of versions that the target has now
    */
   private int copyTogether(List<VersionName> versions) throws IOException, InterruptedException {
     if (versions.isEmpty()) {
@@ -249,8 +248,7 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Deletes copies that arrived late, and whose versions no longer exist. If this process stood
-   * still or was cut off, another one has taken over, and has copied the deletion already.
+   * Deletes replicas that arrived late, and whose versions no longer exist. If this process stood still or was cut off, another process has taken over, and has replicated the deletion already.
    */
   private void deleteLate(List<VersionName> versions, long beganNanos)
       throws IOException, InterruptedException {
@@ -302,7 +300,7 @@ final class BucketReplica implements Consumer {
       case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
         var info = object.info();
         var rule = rules.ruleFor(arn, info.key().value(), info.tags());
-        // A version of another class may be archived: it must be restored before it can be copied.
+        // A version of another class may be archived: it must be restored before it can be replicated.
         boolean canAdd =
             rule.isPresent()
                 && !refusals.contains(info)
@@ -336,7 +334,7 @@ final class BucketReplica implements Consumer {
    * Sends an archive.
    *
    * @param first one of its keys
-   * @return false if the other store has refused a version: it may have it already
+   * @return false if the target has refused a version: it may have it already
    */
   private boolean send(ObjectKey first, byte[] archive) throws IOException, InterruptedException {
     throttle.await(archive.length);
@@ -345,7 +343,7 @@ final class BucketReplica implements Consumer {
       var _ = other.send("PUT", target, ReplicaArchive.HEADERS, archive);
       return true;
     } catch (S3Client.RefusedException refused) {
-      LOG.debug("{} versions are copied one by one: {}", bucket.name(), refused.getMessage());
+      LOG.debug("{} versions are replicated one by one: {}", bucket.name(), refused.getMessage());
       return false;
     }
   }
@@ -380,7 +378,7 @@ final class BucketReplica implements Consumer {
     };
   }
 
-  /** Copies all versions that the other bucket lacks, and the tags, ACLs and locks that differ. */
+  /** Replicates all versions that the target lacks, and the tags, ACLs and locks that differ. */
   @Override
   public void miss(List<Gap> gaps) throws IOException, InterruptedException {
     if (steps.isFirst()) {
@@ -435,7 +433,7 @@ final class BucketReplica implements Consumer {
     }
     refusals.finishRecount();
     LOG.info(
-        "replication of bucket {} to {}: {} existing versions copied", bucket.name(), arn, copied);
+        "replication of bucket {} to {}: {} existing versions replicated", bucket.name(), arn, copied);
   }
 
   private boolean hasAcls() throws IOException {
@@ -461,7 +459,7 @@ final class BucketReplica implements Consumer {
     return isOther;
   }
 
-  /** Returns false if a comparison must leave a version without an id out, and marks it then. */
+  /** Returns false if a resync must leave a version without an id out, and marks it then. */
   private boolean mayReplace(ListedVersion version) throws IOException, InterruptedException {
     try {
       if (!isOtherObject(version)) {
@@ -477,7 +475,7 @@ final class BucketReplica implements Consumer {
     return false;
   }
 
-  /** Returns true if a version would replace an object that was written at the other site. */
+  /** Returns true if a version would replace an object that was written at the target. */
   private boolean isOtherObject(ListedVersion version) throws IOException, InterruptedException {
     try {
       var there = head(version);
@@ -490,7 +488,7 @@ final class BucketReplica implements Consumer {
       return switch (refused.status()) {
         // A delete marker is nothing to lose.
         case NOT_FOUND, METHOD_NOT_ALLOWED -> false;
-        // It needs the key of a client, so it is no copy.
+        // It needs the key of a client, so it is no replica.
         case BAD_REQUEST -> true;
         default -> throw refused;
       };
@@ -513,7 +511,7 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Copies versions that a comparison has found. A few that are refused must not end it.
+   * Replicates versions that a resync has found. A few that are refused must not end it.
    *
    * @param newRefusals counts the versions that are refused for the first time
    */
@@ -542,7 +540,7 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Copies the tags, ACLs and locks of versions that the other bucket has, if they differ.
+   * Replicates the tags, ACLs and locks of versions that the target has, if they differ.
    *
    * @param hasAcls true if the bucket has ACLs enabled
    */
@@ -598,7 +596,7 @@ final class BucketReplica implements Consumer {
     return isCopied;
   }
 
-  /** Copies a version if a rule selects it and it still exists. */
+  /** Replicates a version if a rule selects it and it still exists. */
   private boolean copyOne(VersionName copied) throws IOException, InterruptedException {
     var key = copied.key();
     return switch (find(copied)) {
@@ -611,7 +609,7 @@ final class BucketReplica implements Consumer {
     };
   }
 
-  /** Removes the mark of a version that could not be copied before. */
+  /** Removes the mark of a version that could not be replicated before. */
   private boolean succeed(ObjectInfo info) throws IOException {
     refusals.remove(info);
     return true;
@@ -628,7 +626,7 @@ final class BucketReplica implements Consumer {
     try {
       return send(version, access.and(encryption.apply(info)), storageClass);
     } catch (S3Client.RefusedException refused) {
-      // If keys are copied, this one will arrive.
+      // If KMS keys are replicated, this key will arrive.
       if (getsKeys || !refused.code().equals(KMS_KEY_MISSING)) {
         throw refused;
       }
@@ -636,7 +634,7 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  /** Returns the header with the storage class of a copy; none for the default class. */
+  /** Returns the header with the storage class of a replica; none for the default class. */
   private static Headers storageClass(ObjectInfo info, Optional<Rule> rule) {
     var storageClass = rule.flatMap(Rule::storageClass).orElse(info.storageClass());
     return storageClass.equals(STANDARD)
@@ -652,7 +650,7 @@ final class BucketReplica implements Consumer {
       return true;
     } catch (S3Client.RefusedException refused) {
       if (refused.code().equals("InvalidStorageClass") && storageClass.count() > 0) {
-        // The other store has no such class.
+        // The target has no such class.
         return send(version, access, Headers.EMPTY);
       }
       if (refused.isOf(other)) {
@@ -670,7 +668,7 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  /** Copies a version as soon as there is memory for it. */
+  /** Replicates a version as soon as there is memory for it. */
   private void copyWithin(ListedVersion version, Headers more)
       throws IOException, InterruptedException {
     memory.acquire(new ClientId(bucket.owner().value(), ""), VersionCopier.COPY_KIB);
@@ -704,7 +702,7 @@ final class BucketReplica implements Consumer {
     return true;
   }
 
-  /** Copies the tags, the ACL, the retention or the legal hold of a version. */
+  /** Replicates the tags, the ACL, the retention or the legal hold of a version. The last writer wins, which here is the site whose change arrives last. */
   private boolean update(Change change) throws IOException, InterruptedException {
     var version = new VersionName(change.key(), change.version());
     var found = find(version).hit();
@@ -716,7 +714,7 @@ final class BucketReplica implements Consumer {
     var info = found.get();
     try {
       update(change, info);
-      // If both sites have sent a change at the same time, each has that of the other one now.
+      // If both sites have sent a change at the same time, each has the other site's change now.
       for (var now = find(version).hit();
           now.isPresent() && !now.get().equals(info);
           now = find(version).hit()) {
@@ -778,7 +776,7 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Returns true if a version is retained for longer than its copy, or as long and more strictly.
+   * Returns true if a version is retained for longer than its replica, or as long and more strictly.
    */
   private static boolean isStronger(ObjectInfo info, S3Client.Response<?> copy) {
     var until = retainedUntil(copy);

@@ -15,31 +15,30 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
 
 /**
- * Throttles the replication of a backlog while clients are busy. A backlog is throttled only while
- * it is copied {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads: safe.
+ * Throttles the replication of a backlog while clients are busy. A backlog is throttled only while it is replicated {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads: safe.
  */
 final class CatchUp {
   private static final int SPEED_UP = 3;
 
-  /** Newer changes begin no backlog, and are copied at once. */
+  /** Newer changes begin no backlog, and are replicated at once. */
   private static final Duration MIN_AGE = Duration.ofSeconds(10);
 
-  /** A backlog ends with changes of this age. Copying more at once would delay clients. */
+  /** A backlog ends with changes of this age. Replicating more at once would delay clients. */
   private static final Duration END_AGE = Duration.ofSeconds(1);
 
-  /** Copies of small objects in a second, for each processor but the first one. */
+  /** Small objects that are replicated in a second, for each processor but the first one. */
   static final int COPIES_PER_PROCESSOR = 300;
 
-  /** Bytes that cost as much as the copy of a small object. */
+  /** Bytes that cost as much as replicating a small object. */
   private static final int BYTES_PER_COPY = 128 << 10;
 
   /** Time over which the requests of clients are counted. */
   private static final long SAMPLE_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** Clients with fewer requests in a second would hardly notice the copies. */
+  /** Clients with fewer requests in a second would hardly notice replication. */
   private static final int BUSY_REQUESTS = 10;
 
-  /** With so many processors, all copies together need half of them at most. */
+  /** With so many processors, replication needs half of them at most. */
   private static final int ENOUGH_PROCESSORS = 16;
 
   /** The most time by which a backlog counts as early or late. It also limits each pause. */
@@ -55,13 +54,13 @@ final class CatchUp {
   private final Map<Recipient, Backlog> backlogs = new HashMap<>();
   private Sample sample;
 
-  /** Time at which the rate allows the next throttled copy, of any bucket. */
+  /** Time at which the rate allows the next throttled transfer, of any bucket. */
   private long nextNanos;
 
   record Recipient(BucketId bucket, String consumer) {}
 
   /**
-   * @param newest time of the newest change whose copy has begun
+   * @param newest time of the newest change whose replication has begun
    * @param dueNanos time at which it is due, at {@link #SPEED_UP} times the speed of its writers
    */
   private record Backlog(Instant newest, long dueNanos) {}
@@ -72,7 +71,7 @@ final class CatchUp {
   private record Sample(long nanos, long requests, boolean isBusy) {}
 
   /**
-   * @param clientRequests counts the requests to this process, without those for copies
+   * @param clientRequests counts the requests to this process, without those of replication
    */
   CatchUp(
       LongSupplier clientRequests,
@@ -92,7 +91,7 @@ final class CatchUp {
     return processorCount < ENOUGH_PROCESSORS ? new Throttled(consumer, recipient) : consumer;
   }
 
-  /** Notes that changes are about to be copied. Returns the nanoseconds to wait before that. */
+  /** Notes that changes are about to be replicated. Returns the nanoseconds to wait before that. */
   synchronized long reserve(Recipient recipient, List<Change> changes) {
     long now = nanoClock.getAsLong();
     takeSample(now);
@@ -183,7 +182,7 @@ final class CatchUp {
         return consumer.receiveAll(changes);
       } catch (IOException failure) {
         if (!(failure instanceof RefusedException)) {
-          // The time without the other store need not be made up for.
+          // The time without the target need not be made up for.
           forget(recipient);
         }
         throw failure;

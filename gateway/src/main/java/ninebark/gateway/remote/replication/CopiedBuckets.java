@@ -37,28 +37,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts and ends the copies of whole buckets. If all are copied, new ones are too. Threads: safe.
+ * Enables and disables replication per bucket. Site replication also includes new buckets. Threads: safe.
  */
 public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CopiedBuckets.class);
   private static final int BUCKETS_PAGE = 1_000;
 
-  /** Id of the rules that copy whole buckets to a second site. */
+  /** Id of the rules that replicate whole buckets to a second site. */
   private static final String REPLICA_RULE = "ninebark-replicate";
 
-  /** Time until new buckets and changed settings are copied; longer with thousands of buckets. */
+  /** Time until new buckets and changed settings are replicated; longer with thousands of buckets. */
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
   /** The same with backups, or after a failure. */
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(30);
 
   /**
-   * Some twenty times as long as reading the settings of one bucket takes. Waiting for another
-   * store does not count: it needs no processor.
+   * Some twenty times as long as reading the settings of one bucket takes. Waiting for a target does not count: it needs no processor.
    */
   private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
 
-  /** Each report is a commit at the other site. */
+  /** Each report is a commit at the target. */
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
 
   private final Index index;
@@ -71,21 +70,21 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   private final BackgroundLoop loop =
       new BackgroundLoop("replication of new buckets", INTERVAL, this::run);
 
-  /** Time of the last reports to other sites. Used by the loop. */
+  /** Time of the last reports to targets. Used by the loop. */
   private Instant reported = Instant.EPOCH;
 
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
   /**
-   * @param omitted sentences about settings of the bucket that were not copied
+   * @param omitted sentences about settings of the bucket that were not replicated
    * @param differences sentences about what differs between this store and a backup
    */
   public record Started(List<String> omitted, List<String> differences) {}
 
   /**
-   * @param replication makes the copies
-   * @param identities are copied with all buckets
+   * @param replication sends the changes
+   * @param identities are replicated with all buckets
    * @param isRootKeySaved returns true if the root key, which encrypts backups, has a copy
    */
   public CopiedBuckets(
@@ -105,7 +104,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Starts to copy new buckets and changed settings.
+   * Starts to replicate new buckets and changed settings.
    *
    * @param isBackgroundLeader returns true while this process does so
    */
@@ -116,7 +115,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
     loop.start();
   }
 
-  /** Returns the copies that fail, at whichever gateway makes them. */
+  /** Returns the failures of replication, at whichever gateway runs it. */
   public List<ChangeSender.Failure> failures() {
     try {
       return CopyReports.read(index).failures();
@@ -204,7 +203,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
     for (var target : targets.of(bucket.id())) {
       var rule = Optional.ofNullable(active.get(target.arn()));
       if (rule.isPresent()) {
-        // The rules of S3's clients copy only objects.
+        // The rules of S3's clients replicate only objects.
         if (target.form() instanceof Form.Backup
             || rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()) {
           isSoon &= replication.copySettings(bucket, target);
@@ -222,7 +221,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Copies a bucket that is newer than the command that copies all, and was never excluded.
+   * Replicates a bucket that is newer than the site replication, and was never excluded.
    *
    * @return false if that failed
    */
@@ -236,10 +235,10 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
       if (!known.contains(place.getKey())) {
         try {
           var _ = start(bucket, place.getValue().of(bucket.name().value()), false);
-          LOG.info("bucket {}: is copied to {} too", bucket.name(), place.getKey());
+          LOG.info("bucket {}: is replicated to {} too", bucket.name(), place.getKey());
         } catch (IOException | S3Exception refused) {
           LOG.warn(
-              "bucket {}: is not copied to {}: {}", bucket.name(), place.getKey(), refused + "");
+              "bucket {}: is not replicated to {}: {}", bucket.name(), place.getKey(), refused + "");
           hasSucceeded = false;
         }
       }
@@ -247,7 +246,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
     return hasSucceeded;
   }
 
-  /** Copies a bucket, with what it contains already. */
+  /** Replicates a bucket, with what it contains already. */
   public Started start(Bucket bucket, ReplicationTarget target) throws IOException {
     return start(bucket, target, true);
   }
@@ -287,7 +286,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Ends the copies of a bucket.
+   * Disables the replication of a bucket.
    *
    * @param endpoint of the only store that gets no more; empty for all
    */
@@ -352,7 +351,7 @@ public final class CopiedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Returns a rule that copies everything, except what lifecycle rules do. A backup keeps versions
+   * Returns a rule that replicates everything, except what lifecycle rules do. A backup keeps versions
    * that are deleted here for good, because that may be a mistake.
    */
   private static XmlElement rule(ReplicationTarget target) {

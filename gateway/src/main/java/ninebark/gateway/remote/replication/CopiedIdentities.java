@@ -29,8 +29,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 
 /**
- * Copies changes of users, groups, roles, policies and encryption keys to the second sites that get
- * all buckets. Others get none, because the copies contain all secret keys. Threads: safe.
+ * Replicates changes of users, groups, roles, policies and encryption keys to the second sites that get all buckets. Others get none, because the changes contain all secret keys. Threads: safe.
  */
 public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -46,7 +45,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
   private final InstantSource clock;
   private final Map<URI, Copy> copies = new ConcurrentHashMap<>();
 
-  /** Written before the first copy is added. */
+  /** Written before the first target is added. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
   public CopiedIdentities(SharedIdentities identities, InstantSource clock) {
@@ -55,11 +54,11 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * State of the copies in one other store.
+   * State of the replication to one target.
    *
    * @param arn names the store, without a bucket
-   * @param epoch of the last change of identities that it has; 0 before the first copy
-   * @param difference an identity that stays different there
+   * @param epoch of the last change of identities that it has; 0 before the first transfer
+   * @param difference an identity that stays different at the target
    */
   public record State(
       String arn,
@@ -67,7 +66,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
       Optional<ChangeSender.Failure> failure,
       Optional<String> difference) {}
 
-  /** The copies in one other store. */
+  /** The replication to one target. */
   private final class Copy implements AutoCloseable {
     final ReplicationTarget target;
 
@@ -151,13 +150,13 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * @param isLeader returns true while this process copies
+   * @param isLeader returns true while this process replicates
    */
   void start(BooleanSupplier isLeader) {
     isBackgroundLeader = isLeader;
   }
 
-  /** Copies to the second sites among these targets, and to no others. */
+  /** Replicates to the second sites among these targets, and to no others. */
   void set(Collection<ReplicationTarget> targets) throws IOException {
     var endpoints =
         targets.stream().map(ReplicationTarget::endpoint).collect(Collectors.toUnmodifiableSet());
@@ -171,7 +170,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Copies to a target, if it is a second site that gets all buckets. */
+  /** Replicates to a target, if it is a second site that gets all buckets. */
   synchronized void add(ReplicationTarget target) throws IOException {
     if (!target.takesAll() || !(target.form() instanceof Form.Replica)) {
       return;
@@ -186,7 +185,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
     copies.put(target.endpoint(), new Copy(target));
   }
 
-  /** Copies no more changes to a store. */
+  /** Replicates no more changes to a store. */
   void remove(URI endpoint) {
     var ended = copies.remove(endpoint);
     if (ended != null) {
@@ -194,7 +193,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Returns the state of the copies that this process makes. */
+  /** Returns the state of the replication that this process runs. */
   List<State> state() {
     return copies.values().stream()
         .map(Copy::state)
@@ -208,7 +207,7 @@ public final class CopiedIdentities implements Worker.Owner, AutoCloseable {
     return identities.identities().epoch();
   }
 
-  /** Returns why copies fail, with an empty name of the bucket. */
+  /** Returns why replication fails, with an empty name of the bucket. */
   public List<ChangeSender.Failure> failures() {
     return copies.values().stream().flatMap(copy -> copy.failure.stream()).toList();
   }

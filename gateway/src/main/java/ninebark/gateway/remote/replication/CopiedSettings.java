@@ -20,29 +20,28 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 
 /**
- * Copies changed settings of buckets to other sites. A document of the bucket says which ones the
- * other site has, so each gateway knows it. Threads: safe.
+ * Replicates changed settings of buckets to other sites. A document of the bucket says which ones the target has, so each gateway knows it. Threads: safe.
  */
 public record CopiedSettings(Index index) {
   private static final String DOCUMENT = "ninebark-copied-settings";
   private static final int FORBIDDEN = 403;
 
   /**
-   * The settings that the other site has.
+   * The settings that the target has.
    *
    * @param epoch of the bucket when its settings were sent
    * @param changed time of the last change that was sent
-   * @param refused reasons why settings stay different there, by their kinds
+   * @param refused reasons why settings stay different at the target, by their kinds
    */
   record Sent(long epoch, Instant changed, Map<String, String> refused) {
     private static final Sent NOTHING = new Sent(0, Instant.EPOCH, Map.of());
   }
 
   /**
-   * Settings of a bucket that the other site does not have.
+   * Settings of a bucket that the target does not have.
    *
-   * @param waiting number of those that will be copied
-   * @param refused reasons why others are not copied
+   * @param waiting number of those that will be replicated
+   * @param refused reasons why others are not replicated
    */
   public record Missing(long waiting, Optional<String> refused) {}
 
@@ -50,7 +49,7 @@ public record CopiedSettings(Index index) {
     return new DocumentName(DOCUMENT, arn);
   }
 
-  /** Forgets the settings of a bucket that is no longer copied. */
+  /** Forgets the settings of a bucket that is no longer replicated. */
   static void forget(Index index, Bucket bucket, ReplicationTarget target) throws IOException {
     var _ = index.submit(new Command.DeleteDocument(bucket.id(), document(target.arn())));
   }
@@ -81,8 +80,7 @@ public record CopiedSettings(Index index) {
   }
 
   /**
-   * Sends the settings if some have changed since the last time, or were refused then: the other
-   * site may have what they need by now.
+   * Sends the settings if some have changed since the last time, or were refused then: the target may have what they need by now.
    */
   void copy(Bucket bucket, ReplicationTarget target, S3Client other)
       throws IOException, InterruptedException {
@@ -93,7 +91,7 @@ public record CopiedSettings(Index index) {
   }
 
   /**
-   * Returns the settings that the other site has changed later. If there are any, nothing changes.
+   * Returns the settings that the target has changed later. If there are any, nothing changes.
    */
   List<String> sendUnlessLater(Bucket bucket, ReplicationTarget target, S3Client other)
       throws IOException, InterruptedException {
@@ -138,7 +136,7 @@ public record CopiedSettings(Index index) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
       }
-      // Objects can be copied without the right to copy settings.
+      // Objects can be replicated without the right to replicate settings.
       return new Merged(Map.of("settings", refused.reason()), List.of());
     }
   }

@@ -20,8 +20,7 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 
 /**
- * Saves the state of the copies in other stores in the index, where all gateways find it. Only the
- * process that makes the copies knows it. Threads: safe.
+ * Saves the state of replication in the index, where all gateways find it. Only the process that replicates knows it. Threads: safe.
  */
 public final class CopyReports implements Worker.Owner, AutoCloseable {
   private static final String NAME = "copies";
@@ -40,11 +39,11 @@ public final class CopyReports implements Worker.Owner, AutoCloseable {
   private boolean hasResumed;
 
   /**
-   * State of the copies.
+   * State of replication.
    *
-   * @param users copies of users and their rights
-   * @param failures the copies that fail, longest first
-   * @param refused numbers of versions that cannot be copied, by {@link #key}
+   * @param users replication of users and their rights
+   * @param failures the failures, longest first
+   * @param refused numbers of versions that cannot be replicated, by {@link #key}
    */
   public record State(
       List<CopiedIdentities.State> users,
@@ -60,7 +59,7 @@ public final class CopyReports implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * @param isLeader returns true while this process makes the copies
+   * @param isLeader returns true while this process replicates
    */
   void start(BooleanSupplier isLeader) {
     isBackgroundLeader = isLeader;

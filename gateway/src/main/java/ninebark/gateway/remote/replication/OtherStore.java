@@ -6,11 +6,11 @@ import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 
 /**
- * The store that gets the copies.
+ * The store that is the target of replication or of a backup.
  *
  * @param address names a bucket for a backup, and none for a second site, which has the same ones
  * @param isEncrypted true if the objects of a backup are encrypted
- * @param takesAll true if buckets that are created later are copied too
+ * @param takesAll true if buckets that are created later are replicated too
  */
 public record OtherStore(
     StoreAddress address,
@@ -19,7 +19,7 @@ public record OtherStore(
     boolean isEncrypted,
     Bandwidth bandwidth,
     boolean takesAll) {
-  /** Returns the place of a bucket's copies. */
+  /** Returns the target of a bucket. */
   public ReplicationTarget target(String bucket) {
     return new ReplicationTarget(
         address.endpoint(),

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs, marks and counts the versions of a bucket that are not copied to a target. Threads: safe.
+ * Logs, marks and counts the versions of a bucket that are not replicated to a target. Threads: safe.
  */
 final class Refusals {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
@@ -20,7 +20,7 @@ final class Refusals {
   private final BucketName bucket;
   private final FailedCopies failed;
 
-  /** The refused versions that the current comparison has found. */
+  /** The refused versions that the current resync has found. */
   private final LongAdder recounted = new LongAdder();
 
   Refusals(BucketName bucket, FailedCopies failed) {
@@ -29,7 +29,7 @@ final class Refusals {
   }
 
   /**
-   * Gives a version the status FAILED until it is copied. A delete marker has no status, so each
+   * Gives a version the status FAILED until it is replicated. A delete marker has no status, so each
    * call counts the marker.
    *
    * @return true if the version has got that status now
@@ -49,7 +49,7 @@ final class Refusals {
     return isNew;
   }
 
-  /** Counts a deletion that is not copied. No version is left that could have a status. */
+  /** Counts a deletion that is not replicated. No version is left that could have a status. */
   void addDeletion(VersionName version, String reason) {
     failed.count().increment();
     log(version, reason);
@@ -57,7 +57,7 @@ final class Refusals {
 
   private void log(VersionName version, String reason) {
     LOG.warn(
-        "replication of bucket {} to {}: version {} of '{}' is not copied: {}",
+        "replication of bucket {} to {}: version {} of '{}' is not replicated: {}",
         bucket,
         failed.arn(),
         version.id().text(),
@@ -69,13 +69,13 @@ final class Refusals {
     return failed.isMarked(version);
   }
 
-  /** Removes the status FAILED from a version that is copied now. */
+  /** Removes the status FAILED from a version that is replicated now. */
   void remove(ObjectInfo version) throws IOException {
     failed.remove(version);
   }
 
   /**
-   * Begins a new count, for a step of a comparison. No other changes are copied then.
+   * Begins a new count, for a step of a resync. No other changes are replicated then.
    *
    * @param earlierCount the count of the earlier steps
    */
@@ -88,12 +88,12 @@ final class Refusals {
     return recounted.sum();
   }
 
-  /** Counts those with the status FAILED among versions that the comparison has finished. */
+  /** Counts those with the status FAILED among versions that the resync has finished. */
   void recount(List<VersionName> versions) throws IOException {
     recounted.add(failed.countMarked(versions));
   }
 
-  /** Replaces the count by that of the comparison. */
+  /** Replaces the count by that of the resync. */
   void finishRecount() {
     failed.count().set(recounted.sum());
   }

@@ -46,23 +46,23 @@ import ninebark.storagenode.background.ClientTraffic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The consumers that copy the changes of buckets to other stores. Threads: safe. */
+/** The consumers that replicate the changes of buckets to other stores. Threads: safe. */
 public final class Replication implements Consumers {
   private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
   private static final int NOT_FOUND = 404;
   private static final String HEALTH = "/minio/health/live";
   private static final int MEASUREMENTS = 3;
 
-  /** Keys whose versions are copied to a near store at the same time; more would slow clients. */
+  /** Keys whose versions are replicated to a near store at the same time; more would slow clients. */
   private static final int MIN_PARALLEL = 8;
 
-  /** The same for a distant store, where each copy mostly waits. */
+  /** The same for a distant store, where each transfer mostly waits. */
   private static final int MAX_PARALLEL = 64;
 
   /** Memory for versions that are being sent to one place. The smallest heap has 128 MiB. */
   private static final int MEMORY_KIB = 24 << 10;
 
-  /** Few, because changes that were not copied are sent again anyway, and the status says so. */
+  /** Few, because changes that were not replicated are sent again anyway, and the status says so. */
   private static final int ATTEMPTS = 2;
 
   /** Time until a response begins, which includes the transfer of a large object. */
@@ -107,7 +107,7 @@ public final class Replication implements Consumers {
     /** True if the bucket of a backup has versioning, which may change. */
     volatile boolean hasVersions;
 
-    /** One for each millisecond of distance, which allows a thousand copies a second. */
+    /** One for each millisecond of distance, which allows a thousand transfers a second. */
     volatile int parallelCount = MIN_PARALLEL;
 
     Connection(ReplicationTarget target) throws IOException {
@@ -132,7 +132,7 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * @param own reads the objects of this store
+   * @param own reads the objects of the source
    * @param settings writes users and settings to backups
    * @param cipher decrypts small objects, and encrypts backups
    * @param traffic counts all requests to this process
@@ -159,10 +159,9 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * Copies changed settings of a bucket, to a backup also changed users.
+   * Replicates changed settings of a bucket, to a backup also changed users.
    *
-   * @return false if the next time should not follow soon: the other store does not respond, or
-   *     costs money for each request
+   * @return false if the next time should not follow soon: the target does not respond, or costs money for each request
    */
   boolean copySettings(Bucket bucket, ReplicationTarget target) throws InterruptedException {
     try {
@@ -180,7 +179,7 @@ public final class Replication implements Consumers {
       }
     } catch (IOException unreachable) {
       LOG.warn(
-          "copies of bucket {} to {}: its settings could not be copied, and will be: {}",
+          "replication of bucket {} to {}: its settings could not be sent, and will be: {}",
           bucket.name(),
           target.arn(),
           unreachable.toString());
@@ -207,7 +206,7 @@ public final class Replication implements Consumers {
         : Optional.empty();
   }
 
-  /** Reports to another site how far the changes from here have arrived there. */
+  /** Reports to a target how far the source's changes have arrived. */
   void reportArrival(ReplicationTarget target, Optional<Instant> complete)
       throws InterruptedException {
     var report =
@@ -216,7 +215,7 @@ public final class Replication implements Consumers {
     try (var client = client(target, 1, REPORT_TIMEOUT)) {
       var _ = client.send("PUT", report, Headers.EMPTY, new byte[0]);
     } catch (IOException unreachable) {
-      // The status shows that copies fail. Without the right to report, the others still work.
+      // The status shows that replication fails. Without the right to report, the others still work.
       LOG.debug("{}: got no report", target.endpoint(), unreachable);
     }
   }
@@ -328,7 +327,7 @@ public final class Replication implements Consumers {
     }
   }
 
-  /** Returns the headers that give a copy the KMS key of an object; none if it has none. */
+  /** Returns the headers that give a replica the KMS key of an object; none if it has none. */
   private Headers encryptionOf(ObjectInfo object) {
     return ObjectEncryption.kmsKey(object.headers())
         .map(targets::kmsKeyName)
@@ -360,7 +359,7 @@ public final class Replication implements Consumers {
   /**
    * Tests a target, and begins the backup in one that is no Ninebark.
    *
-   * @throws IOException if objects cannot be copied to it; the message says why
+   * @throws IOException if objects cannot be replicated to it; the message says why
    */
   public ReplicationTarget test(Bucket bucket, ReplicationTarget target) throws IOException {
     try (var connection = new Connection(target)) {
@@ -396,7 +395,7 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * Creates the bucket of a backup with versioning, unless the other store has it.
+   * Creates the bucket of a backup with versioning, unless the target has it.
    *
    * @return sentences about the differences between the backup and this store
    */
@@ -435,12 +434,10 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * Creates the bucket of a target with versioning, unless the other store has it, and copies its
-   * settings.
+   * Creates the bucket of a target with versioning, unless the target's store has it, and replicates its settings.
    *
-   * @param allowsOwnSettings false to refuse a bucket there that has settings of its own: it may be
-   *     left from a deleted one, whose policy or lifecycle rules would apply to the new objects
-   * @return a sentence about each setting that stays different there
+   * @param allowsOwnSettings false to refuse a bucket of the target that has settings of its own: it may be left from a deleted one, whose policy or lifecycle rules would apply to the new objects
+   * @return a sentence about each setting that stays different at the target
    */
   List<String> createBucket(Bucket bucket, ReplicationTarget target, boolean allowsOwnSettings)
       throws IOException {

@@ -110,7 +110,7 @@ record ForceDelete(Backend backend) {
       }
       if (System.nanoTime() - start > MAX_DURATION.toNanos()) {
         throw S3Error.SERVICE_UNAVAILABLE.because(
-            "Not everything is deleted yet. Please repeat the request.");
+            "Not everything is deleted yet. Please retry the request.");
       }
       after = page.resumeAfter();
     }

@@ -228,7 +228,7 @@ final class RenameObject implements Operation {
     /**
      * Returns true if this token was used for the same rename.
      *
-     * @throws ninebark.gateway.http.error.S3Exception if it was used for another one
+     * @throws ninebark.gateway.http.error.S3Exception if it was used for another rename
      */
     synchronized boolean isRepeat(Token token, Command.RenameObject command) {
       var previous = Optional.ofNullable(of(token.account()).get(token.text()));

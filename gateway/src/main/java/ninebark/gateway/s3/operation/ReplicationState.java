@@ -64,7 +64,7 @@ record ReplicationState(Backend backend) {
         request.now());
   }
 
-  /** GET /bucket?replication-reset-status: whether existing objects are being copied. */
+  /** GET /bucket?replication-reset-status: whether existing objects are being replicated. */
   S3Response resyncStatus(S3Request request) throws IOException {
     var progress = backend.replicationTargets().progress();
     var result = JsonNodeFactory.instance.objectNode();
@@ -90,7 +90,7 @@ record ReplicationState(Backend backend) {
     return json(result);
   }
 
-  /** PUT /bucket?replication-reset: compares both buckets, and copies what is missing. */
+  /** PUT /bucket?replication-reset: compares both buckets, and replicates what is missing. */
   S3Response resync(S3Request request) throws IOException {
     if (request.query().has("older-than")) {
       throw S3Error.NOT_IMPLEMENTED.because(

@@ -34,7 +34,7 @@ import ninebark.metadata.Tag;
 record ResourceTagging(Backend backend) {
   private static final String NAMESPACE = "http://awss3control.amazonaws.com/doc/2018-08-20/";
 
-  /** A change is repeated if another one changes the bucket meanwhile. */
+  /** A change is retried if another request changes the bucket meanwhile. */
   private static final int MAX_ATTEMPTS = 20;
 
   private static final XmlShape TAGS = elements(required("Tags", TagSet.TAGS));

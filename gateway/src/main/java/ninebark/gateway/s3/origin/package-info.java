@@ -1,5 +1,5 @@
 /**
- * Read-through: buckets that have an origin, which is a bucket of the store that this one replaces.
+ * Read-through: buckets that have an origin, which is a bucket of the store that this store replaces.
  * Applications see the objects of both while they are copied.
  *
  * <p>The index knows which keys were written or deleted here. Only the others are read from the

@@ -12,11 +12,11 @@ import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.SettingTimes;
 
-/** Finds out whether an object was copied to the targets that its bucket's rules name. */
+/** Finds out whether an object was replicated to the targets that its bucket's rules name. */
 public final class ReplicationStatus {
   public static final String HEADER = "x-amz-replication-status";
 
-  /** The value for objects that another store has copied to here. It is stored with them. */
+  /** The value for objects that a source has replicated to this store. It is stored with them. */
   public static final String REPLICA = "REPLICA";
 
   private static final String PENDING = "PENDING";
@@ -24,7 +24,7 @@ public final class ReplicationStatus {
 
   private ReplicationStatus() {}
 
-  /** Returns true if another store has copied the object to here. */
+  /** Returns true if a source has replicated the object to this store. */
   public static boolean isReplica(ObjectInfo object) {
     return object.headers().contains(new Header(HEADER, REPLICA));
   }

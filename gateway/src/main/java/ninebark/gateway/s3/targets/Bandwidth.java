@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import ninebark.storagenode.units.ByteSize;
 
 /**
- * Limits how fast copies are sent, always or in some hours of the day. Pure.
+ * Limits how fast replication sends, always or in some hours of the day. Pure.
  *
  * @param bytesPerSecond 0 for no limit
  * @param fromHour first hour in which the limit applies, by the clock of the server

@@ -10,18 +10,18 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.metadata.BucketId;
 
 /**
- * Copies that this process has made since its start. The other gateways know nothing of them.
+ * Versions that this process has replicated since its start. The other gateways know nothing of them.
  * Threads: safe.
  *
- * @param failures returns the copies that fail now
+ * @param failures returns the current failures
  */
 public record CopyProgress(
     Instant since, Supplier<List<ChangeSender.Failure>> failures, Map<String, Count> counts) {
 
   /**
-   * Versions that were copied from one bucket to one target.
+   * Versions that were replicated from one bucket to one target.
    *
-   * @param refused the versions that cannot be copied, including those from before the start
+   * @param refused the versions that cannot be replicated, including those from before the start
    */
   public record Count(LongAdder versions, LongAdder bytes, RefusedCount refused) {
     Count() {

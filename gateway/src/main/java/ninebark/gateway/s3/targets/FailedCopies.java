@@ -16,8 +16,7 @@ import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.VersionSelector;
 
 /**
- * Marks and counts versions of a bucket that cannot be copied to a target, so that their owner sees
- * it.
+ * Marks and counts versions of a bucket that cannot be replicated to a target, so that their owner sees it.
  *
  * @param arn the target
  * @param rules of the bucket, for all of its targets
@@ -62,7 +61,7 @@ public record FailedCopies(
   }
 
   /**
-   * Removes the mark of a version that could be copied now, and those of former targets. The marks
+   * Removes the mark of a version that could be replicated now, and those of former targets. The marks
    * of the other targets stay.
    */
   public void remove(ObjectInfo version) throws IOException {

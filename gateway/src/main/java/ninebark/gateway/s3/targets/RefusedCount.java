@@ -1,7 +1,7 @@
 package ninebark.gateway.s3.targets;
 
 /**
- * The number of a bucket's versions that cannot be copied to a target. The background leader saves
+ * The number of a bucket's versions that cannot be replicated to a target. The background leader saves
  * the number in the index, and the next leader goes on from there. Threads: safe.
  */
 public final class RefusedCount {
@@ -22,7 +22,7 @@ public final class RefusedCount {
     count = isTotal ? Math.max(0, count - 1) : count - 1;
   }
 
-  /** Replaces the number by the one that a comparison of both buckets has found. */
+  /** Replaces the number by the one that a resync has found. */
   public synchronized void set(long total) {
     count = total;
     isTotal = true;
@@ -35,7 +35,7 @@ public final class RefusedCount {
     }
   }
 
-  /** Forgets the number, because another process makes the copies. */
+  /** Forgets the number, because another process replicates. */
   public synchronized void forget() {
     count = 0;
     isTotal = false;

@@ -4,11 +4,11 @@ import java.net.URI;
 import ninebark.metadata.ChangeFeed;
 
 /**
- * A bucket in another store, to which objects are copied.
+ * A bucket in another store, to which objects are replicated.
  *
  * @param endpoint scheme, host and port
- * @param bandwidth of all copies together
- * @param takesAll true if all buckets of this store are copied there, also new ones
+ * @param bandwidth of all transfers together
+ * @param takesAll true if all buckets of this store are replicated to its store, also new ones
  */
 public record ReplicationTarget(
     URI endpoint,
@@ -52,8 +52,7 @@ public record ReplicationTarget(
   }
 
   /**
-   * Returns the place of all buckets that are copied there together: the address of a second site,
-   * or the folder of a backup.
+   * Returns the place of all buckets that are replicated together: the address of a second site, or the folder of a backup.
    */
   public String place() {
     return switch (form) {

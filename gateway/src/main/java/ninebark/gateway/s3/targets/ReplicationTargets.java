@@ -45,7 +45,7 @@ public final class ReplicationTargets {
     /**
      * Returns the target with the form of copies that it can keep.
      *
-     * @throws IOException if objects cannot be copied to it; the message says why
+     * @throws IOException if objects cannot be replicated to it; the message says why
      */
     ReplicationTarget require(Bucket bucket, ReplicationTarget target) throws IOException;
   }
@@ -68,7 +68,7 @@ public final class ReplicationTargets {
     progress = made;
   }
 
-  /** Returns the copies that this process has made. */
+  /** Returns what this process has replicated. */
   public CopyProgress progress() {
     return progress;
   }

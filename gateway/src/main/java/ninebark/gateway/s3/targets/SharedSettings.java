@@ -32,8 +32,7 @@ import ninebark.metadata.Retention;
 import ninebark.metadata.SettingTimes;
 
 /**
- * Exchanges the settings of buckets with another site. Of each setting the later change wins, so
- * both sites end with the same ones. Threads: safe.
+ * Replicates the settings of buckets between two sites. Of each setting, the last writer wins, so both sites end with the same ones. Threads: safe.
  */
 public record SharedSettings(Index index, Destinations destinations) {
   /** Settings that each site has for itself: they say what it sends elsewhere. */
@@ -166,7 +165,7 @@ public record SharedSettings(Index index, Destinations destinations) {
   }
 
   /**
-   * Merges the settings of a bucket at another site with those here. Repeating it changes nothing.
+   * Merges the settings of a bucket at the source into those of this site. It is idempotent.
    * A bucket whose settings were never changed first takes all of them, also those that the other
    * bucket got when it was created.
    */

@@ -37,8 +37,7 @@ public final class AdminAuthorizer {
   public static final String SERVICE = "ninebark";
 
   /**
-   * Header of commands: the id of this process, a dot, and a text that no other command has. So a
-   * recorded command can be repeated neither here nor at another gateway. The signature covers the
+   * Header of commands: the id of this process, a dot, and a text that no other command has. So a recorded command can be replayed neither here nor at another gateway. The signature covers the
    * header, because it covers all {@code x-amz-*} headers.
    */
   public static final String COMMAND_HEADER = "x-amz-ninebark-command";

@@ -197,7 +197,7 @@ final class ControlActions {
       throw new IamException(
           400,
           "ConstraintViolationException",
-          "Each account needs a service control policy. Attach another one first.");
+          "Each account needs a service control policy. Attach another policy first.");
     }
   }
 

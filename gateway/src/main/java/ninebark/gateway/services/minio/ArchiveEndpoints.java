@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** The calls behind {@code mc admin cluster iam}. Threads: safe. */
 final class ArchiveEndpoints {
-  /** The call by which another Ninebark copies changes of identities to this one. */
+  /** The call by which another Ninebark replicates changes of identities to this store. */
   static final String MERGE = "ninebark-merge-iam";
 
   private static final String ENABLED = "enabled";

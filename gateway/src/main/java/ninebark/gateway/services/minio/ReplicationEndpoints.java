@@ -26,11 +26,10 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The calls behind {@code mc replicate} and {@code mc admin bucket remote}, which name the buckets
- * of other stores to which objects are copied. Threads: safe.
+ * The calls behind {@code mc replicate} and {@code mc admin bucket remote}, which name the buckets of other stores to which objects are replicated. Threads: safe.
  */
 record ReplicationEndpoints(Index index, ReplicationTargets targets, SharedSettings settings) {
-  /** The call by which another Ninebark copies changed settings of a bucket to this one. */
+  /** The call by which another Ninebark replicates changed settings of a bucket to this store. */
   static final String MERGE = "ninebark-merge-settings";
 
   /** The call by which another Ninebark reports how far its changes have arrived here. */
@@ -122,7 +121,7 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, SharedSetti
     return MinioCall.response(list);
   }
 
-  /** Returns false if this process cannot copy to the target. */
+  /** Returns false if this process cannot replicate to the target. */
   private boolean isOnline(MinioCall call, ReplicationTarget target) {
     return targets.progress().failures().get().stream()
         .noneMatch(

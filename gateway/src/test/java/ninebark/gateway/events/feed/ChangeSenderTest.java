@@ -256,7 +256,7 @@ class ChangeSenderTest {
   void full_feeds_are_sent_after_one_comparison_although_writes_go_on(long position) {
     var bucket = bucket("photos");
     var first = add(new Feed(bucket, 0, COPY, position, 5_000));
-    // It overflows only during the comparison.
+    // It overflows only during the resync.
     var second = add(new Feed(bucket, 1, COPY, position, KEPT_COUNT - 100));
     first.writesBeforeRead = 10;
     second.writesBeforeRead = 10;

@@ -429,7 +429,7 @@ class IamTest {
       var own = s3(session(sts.assumeRole(r -> r.durationSeconds(900)).credentials()));
       get(own);
       assertDenied(() -> put(own, "in/a"), "because no identity-based policy allows");
-      // The SDKs require a role, so applications for MinIO send this one.
+      // The SDKs require a role, so applications for MinIO send this role.
       var placeholder =
           s3(
               session(
