@@ -7,7 +7,7 @@ import java.util.Optional;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.admin.client.LocalServer;
-import ninebark.deploy.admin.keys.KeysPages;
+import ninebark.deploy.admin.keys.KeysEndpoints;
 import ninebark.deploy.admin.keys.KeysView;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
@@ -72,7 +72,8 @@ final class KeysCommand extends CommandGroup {
         "All versions count. This reads the entries of all objects in the index."
       })
   int list(@Mixin AdminOptions server) throws IOException, InterruptedException {
-    return server.print(to -> to.query(KeysPages.KEYS, Map.of()), KeysView.class, KeysView::text);
+    return server.print(
+        to -> to.query(KeysEndpoints.KEYS, Map.of()), KeysView.class, KeysView::text);
   }
 
   @Command(
@@ -97,16 +98,21 @@ final class KeysCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var found =
-        server.fetch(to -> to.query(KeysPages.KEYS, Map.of(KeysPages.KEY, key)), KeysView.class);
+        server.fetch(
+            to -> to.query(KeysEndpoints.KEYS, Map.of(KeysEndpoints.KEY, key)), KeysView.class);
     if (!yes) {
       server.print(found.text());
       report("ninebark: add --yes to destroy this key and its objects after " + days + " days");
       return CommandLine.ExitCode.SOFTWARE;
     }
     var parameters =
-        Map.of(KeysPages.KEY, found.keys().getFirst().id(), KeysPages.DAYS, Integer.toString(days));
+        Map.of(
+            KeysEndpoints.KEY,
+            found.keys().getFirst().id(),
+            KeysEndpoints.DAYS,
+            Integer.toString(days));
     return server.print(
-        to -> to.command(KeysPages.DELETE, parameters), KeysView.class, KeysView::text);
+        to -> to.command(KeysEndpoints.DELETE, parameters), KeysView.class, KeysView::text);
   }
 
   @Command(
@@ -121,8 +127,8 @@ final class KeysCommand extends CommandGroup {
       })
   int rotate(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
-        to -> to.command(KeysPages.ROTATE, Map.of()),
-        KeysPages.Rotation.class,
+        to -> to.command(KeysEndpoints.ROTATE, Map.of()),
+        KeysEndpoints.Rotation.class,
         rotation ->
             "The root key is replaced, and %s encrypted under the new one. Now back it up: ninebark keys backup FILE\n"
                 .formatted(

@@ -149,7 +149,7 @@ class HostileCopiesTest {
   }
 
   @Test
-  void a_redirect_with_other_characters_than_ascii_is_copied() throws Exception {
+  void a_redirect_with_other_characters_than_ascii_is_replicated() throws Exception {
     postForm("moved", "x-amz-website-redirect-location", "/ü", "x");
 
     awaitCopies("moved");

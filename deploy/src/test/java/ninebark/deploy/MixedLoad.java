@@ -28,7 +28,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Clients that write, delete and read through all gateways, with the history of every key.
  *
  * <p>A few keys have concurrent writers, with and without conditions. All others are written once,
- * and some are deleted. Writes are never retried, because it would be unknown which attempt took effect.
+ * and some are deleted. Writes are never retried, because it would be unknown which attempt took
+ * effect.
  */
 final class MixedLoad implements AutoCloseable {
   /** Some are stored in the index, others as stripes. */
@@ -182,7 +183,8 @@ final class MixedLoad implements AutoCloseable {
   }
 
   /**
-   * Uses DeleteObjects with one key. The JDK's client retries a request without a body if the connection is closed, and the retry could undo a write of another client.
+   * Uses DeleteObjects with one key. The JDK's client retries a request without a body if the
+   * connection is closed, and the retry could undo a write of another client.
    */
   private void delete(S3Client s3, String key) {
     var only = ObjectIdentifier.builder().key(key).build();

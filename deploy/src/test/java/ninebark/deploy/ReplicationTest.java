@@ -58,8 +58,8 @@ class ReplicationTest {
 
   private TestStore first;
   private TestStore second;
-  private S3Client here;
-  private S3Client there;
+  private S3Client source;
+  private S3Client target;
   private NetworkLink toFirst;
   private NetworkLink toSecond;
 
@@ -67,8 +67,8 @@ class ReplicationTest {
   void start() throws Exception {
     first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
     second = TestStore.start(folder.resolve("second"), TestStore.OTHER_ACCOUNT);
-    here = first.client();
-    there = second.client();
+    source = first.client();
+    target = second.client();
     toFirst = new NetworkLink(first.endpoint());
     toSecond = new NetworkLink(second.endpoint());
   }
@@ -77,8 +77,8 @@ class ReplicationTest {
   void stop() throws Exception {
     toFirst.close();
     toSecond.close();
-    here.close();
-    there.close();
+    source.close();
+    target.close();
     first.close();
     second.close();
   }
@@ -135,19 +135,19 @@ class ReplicationTest {
   }
 
   private void awaitEqual() throws Exception {
-    Await.await(TIMEOUT, () -> versions(here).equals(versions(there)));
+    Await.await(TIMEOUT, () -> versions(source).equals(versions(target)));
   }
 
   @Test
   void both_stores_are_equal_after_writes_to_both_and_a_cut_connection() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    put(here, "before versioning", "old");
-    var upload = here.createMultipartUpload(r -> r.bucket(BUCKET).key("parts")).uploadId();
+    source.createBucket(r -> r.bucket(BUCKET));
+    put(source, "before versioning", "old");
+    var upload = source.createMultipartUpload(r -> r.bucket(BUCKET).key("parts")).uploadId();
     var part =
-        here.uploadPart(
+        source.uploadPart(
             r -> r.bucket(BUCKET).key("parts").uploadId(upload).partNumber(1),
             RequestBody.fromString("one part"));
-    here.completeMultipartUpload(
+    source.completeMultipartUpload(
         r ->
             r.bucket(BUCKET)
                 .key("parts")
@@ -155,14 +155,14 @@ class ReplicationTest {
                 .multipartUpload(
                     u -> u.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
     replicate(first, "start", "--to", toSecond.address().toString());
-    Await.await(TIMEOUT, () -> versions(here).equals(versions(there)));
-    assertThat(versions(there)).hasSize(2);
+    Await.await(TIMEOUT, () -> versions(source).equals(versions(target)));
+    assertThat(versions(target)).hasSize(2);
     replicate(second, "start", "--to", toFirst.address().toString(), "--buckets", "pho*");
 
     var written = new AtomicInteger();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var s3 : List.of(here, there)) {
-        threads.submit(() -> write(s3, s3 == here ? 1 : 2, written));
+      for (var s3 : List.of(source, target)) {
+        threads.submit(() -> write(s3, s3 == source ? 1 : 2, written));
       }
       // The sites are separated during the second and third quarter of the 400 changes.
       Await.await(TIMEOUT, () -> written.get() >= 100);
@@ -173,8 +173,8 @@ class ReplicationTest {
       toSecond.repair();
     }
     awaitEqual();
-    assertThat(versions(here)).hasSizeGreaterThan(300);
-    here.createBucket(r -> r.bucket("later"));
+    assertThat(versions(source)).hasSizeGreaterThan(300);
+    source.createBucket(r -> r.bucket("later"));
     assertThat(replicate(first, "status"))
         .contains(BUCKET, "127.0.0.1-", " ok", "Not replicated: later.");
   }
@@ -193,11 +193,12 @@ class ReplicationTest {
   }
 
   @Test
-  void tags_locks_and_deleted_versions_are_copied_too() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
+  void tags_locks_and_deleted_versions_are_replicated_too() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
     replicate(first, "start", "--to", toSecond.address().toString());
     var id =
-        here.putObject(
+        source
+            .putObject(
                 r ->
                     r.bucket(BUCKET)
                         .key("key")
@@ -207,8 +208,8 @@ class ReplicationTest {
                         .storageClass(StorageClass.STANDARD_IA),
                 RequestBody.fromString("text"))
             .versionId();
-    Await.await(TIMEOUT, () -> !versions(there).isEmpty());
-    var copy = there.getObjectAsBytes(r -> r.bucket(BUCKET).key("key"));
+    Await.await(TIMEOUT, () -> !versions(target).isEmpty());
+    var copy = target.getObjectAsBytes(r -> r.bucket(BUCKET).key("key"));
     assertThat(copy.asUtf8String()).isEqualTo("text");
     assertThat(copy.response().versionId()).isEqualTo(id);
     assertThat(copy.response().storageClass()).isEqualTo(StorageClass.STANDARD_IA);
@@ -218,16 +219,16 @@ class ReplicationTest {
     Await.await(
         TIMEOUT,
         () ->
-            here.headObject(r -> r.bucket(BUCKET).key("key")).replicationStatus()
+            source.headObject(r -> r.bucket(BUCKET).key("key")).replicationStatus()
                 == ReplicationStatus.COMPLETED);
 
     var until = Instant.now().plusSeconds(3_600).truncatedTo(ChronoUnit.SECONDS);
-    here.putObjectTagging(
+    source.putObjectTagging(
         r ->
             r.bucket(BUCKET)
                 .key("key")
                 .tagging(t -> t.tagSet(Tag.builder().key("c").value("d").build())));
-    here.putObjectRetention(
+    source.putObjectRetention(
         r ->
             r.bucket(BUCKET)
                 .key("key")
@@ -235,34 +236,35 @@ class ReplicationTest {
     Await.await(
         TIMEOUT,
         () ->
-            there
+            target
                     .getObjectTagging(r -> r.bucket(BUCKET).key("key"))
                     .tagSet()
                     .equals(List.of(Tag.builder().key("c").value("d").build()))
                 && until.equals(
-                    there
+                    target
                         .headObject(r -> r.bucket(BUCKET).key("key"))
                         .objectLockRetainUntilDate()));
 
-    put(here, "wrong", "secret");
-    Await.await(TIMEOUT, () -> versions(there).size() == 2);
-    var wrong = here.headObject(r -> r.bucket(BUCKET).key("wrong")).versionId();
-    here.deleteObject(r -> r.bucket(BUCKET).key("wrong").versionId(wrong));
+    put(source, "wrong", "secret");
+    Await.await(TIMEOUT, () -> versions(target).size() == 2);
+    var wrong = source.headObject(r -> r.bucket(BUCKET).key("wrong")).versionId();
+    source.deleteObject(r -> r.bucket(BUCKET).key("wrong").versionId(wrong));
     awaitEqual();
-    assertThat(versions(there)).hasSize(1);
-    here.deleteObject(
+    assertThat(versions(target)).hasSize(1);
+    source.deleteObject(
         r -> r.bucket(BUCKET).key("key").versionId(id).bypassGovernanceRetention(true));
     awaitEqual();
 
-    here.putObject(
+    source.putObject(
         r -> r.bucket(BUCKET).key("archived").storageClass(StorageClass.GLACIER),
         RequestBody.fromBytes(new byte[20_000]));
     Await.await(
         TIMEOUT,
         () ->
-            here.headObject(r -> r.bucket(BUCKET).key("archived")).replicationStatus()
+            source.headObject(r -> r.bucket(BUCKET).key("archived")).replicationStatus()
                 == ReplicationStatus.FAILED);
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be copied"));
+    Await.await(
+        TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
     assertThat(Main.run("status", "--admin", first.admin())).as("needs attention").isEqualTo(3);
   }
 
@@ -283,14 +285,14 @@ class ReplicationTest {
   }
 
   @Test
-  void a_retention_that_is_shortened_or_removed_is_copied_and_ends_no_legal_hold()
+  void a_retention_that_is_shortened_or_removed_is_replicated_and_ends_no_legal_hold()
       throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
+    source.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "key", "text");
+    put(source, "key", "text");
     Await.await(
-        TIMEOUT, () -> head(here, "key").replicationStatus() == ReplicationStatus.COMPLETED);
-    there.putObjectLegalHold(r -> r.bucket(BUCKET).key("key").legalHold(h -> h.status("ON")));
+        TIMEOUT, () -> head(source, "key").replicationStatus() == ReplicationStatus.COMPLETED);
+    target.putObjectLegalHold(r -> r.bucket(BUCKET).key("key").legalHold(h -> h.status("ON")));
     var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
     for (var until :
@@ -298,70 +300,71 @@ class ReplicationTest {
             Optional.of(now.plusSeconds(7_200)),
             Optional.of(now.plusSeconds(3_600)),
             Optional.<Instant>empty())) {
-      retain(here, until);
+      retain(source, until);
       Await.await(
           TIMEOUT,
-          () -> until.equals(Optional.ofNullable(head(there, "key").objectLockRetainUntilDate())));
+          () -> until.equals(Optional.ofNullable(head(target, "key").objectLockRetainUntilDate())));
     }
 
-    assertThat(head(there, "key").objectLockLegalHoldStatusAsString()).isEqualTo("ON");
+    assertThat(head(target, "key").objectLockLegalHoldStatusAsString()).isEqualTo("ON");
   }
 
   @Test
   void locks_of_the_other_site_stay_unless_a_user_with_the_right_ends_them() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
+    source.createBucket(r -> r.bucket(BUCKET).objectLockEnabledForBucket(true));
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "key", "text");
-    put(here, "held", "text");
+    put(source, "key", "text");
+    put(source, "held", "text");
     awaitEqual();
     var year = Instant.now().plus(365, ChronoUnit.DAYS).truncatedTo(ChronoUnit.SECONDS);
-    retain(there, Optional.of(year));
+    retain(target, Optional.of(year));
     for (var key : List.of("key", "held")) {
-      there.putObjectLegalHold(r -> r.bucket(BUCKET).key(key).legalHold(h -> h.status("ON")));
+      target.putObjectLegalHold(r -> r.bucket(BUCKET).key(key).legalHold(h -> h.status("ON")));
     }
 
-    here.putObjectRetention(
+    source.putObjectRetention(
         r ->
             r.bucket(BUCKET)
                 .key("key")
                 .retention(
                     l -> l.mode("GOVERNANCE").retainUntilDate(Instant.now().plusSeconds(3_600))));
-    var held = head(here, "held").versionId();
-    here.deleteObject(r -> r.bucket(BUCKET).key("held").versionId(held));
-    put(here, "key", "later");
-    Await.await(TIMEOUT, () -> versions(there).size() == 3);
+    var held = head(source, "held").versionId();
+    source.deleteObject(r -> r.bucket(BUCKET).key("held").versionId(held));
+    put(source, "key", "later");
+    Await.await(TIMEOUT, () -> versions(target).size() == 3);
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "after the resync", "text");
-    Await.await(TIMEOUT, () -> versions(there).size() == 4);
+    put(source, "after the resync", "text");
+    Await.await(TIMEOUT, () -> versions(target).size() == 4);
 
-    var id = there.listObjectVersions(r -> r.bucket(BUCKET).prefix("key")).versions().getLast();
-    var locked = there.headObject(r -> r.bucket(BUCKET).key("key").versionId(id.versionId()));
+    var id = target.listObjectVersions(r -> r.bucket(BUCKET).prefix("key")).versions().getLast();
+    var locked = target.headObject(r -> r.bucket(BUCKET).key("key").versionId(id.versionId()));
     assertThat(locked.objectLockRetainUntilDate()).isEqualTo(year);
     assertThat(locked.objectLockLegalHoldStatusAsString()).isEqualTo("ON");
   }
 
   @Test
-  void a_new_bucket_is_not_copied_into_one_with_the_settings_of_a_deleted_one() throws Exception {
-    there.createBucket(r -> r.bucket("again"));
-    there.putBucketTagging(
+  void a_new_bucket_is_not_replicated_into_one_with_the_settings_of_a_deleted_one()
+      throws Exception {
+    target.createBucket(r -> r.bucket("again"));
+    target.putBucketTagging(
         r ->
             r.bucket("again").tagging(t -> t.tagSet(Tag.builder().key("of").value("old").build())));
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
 
-    here.createBucket(r -> r.bucket("again"));
-    here.createBucket(r -> r.bucket("later"));
+    source.createBucket(r -> r.bucket("again"));
+    source.createBucket(r -> r.bucket("later"));
 
     Await.await(TIMEOUT, () -> replicate(first, "status").contains("Not replicated: again."));
   }
 
   @Test
   void what_the_other_site_has_under_the_same_name_stays_its_own() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    there.createBucket(r -> r.bucket(BUCKET));
-    put(there, "key", "of the second site");
-    put(here, "key", "of the first site");
-    there.createBucket(r -> r.bucket("taken"));
+    source.createBucket(r -> r.bucket(BUCKET));
+    target.createBucket(r -> r.bucket(BUCKET));
+    put(target, "key", "of the second site");
+    put(source, "key", "of the first site");
+    target.createBucket(r -> r.bucket("taken"));
     try (var app = first.otherClient()) {
       app.createBucket(r -> r.bucket("taken"));
     }
@@ -369,12 +372,12 @@ class ReplicationTest {
     assertThat(run(first, "start", "--to", toSecond.address().toString()))
         .containsPattern("taken.*belongs to another account");
 
-    Await.await(TIMEOUT, () -> head(here, "key").replicationStatus() == ReplicationStatus.FAILED);
-    here.deleteObject(r -> r.bucket(BUCKET).key("key").versionId("null"));
-    put(here, "key", "later");
-    Await.await(TIMEOUT, () -> versions(there).size() == 2);
+    Await.await(TIMEOUT, () -> head(source, "key").replicationStatus() == ReplicationStatus.FAILED);
+    source.deleteObject(r -> r.bucket(BUCKET).key("key").versionId("null"));
+    put(source, "key", "later");
+    Await.await(TIMEOUT, () -> versions(target).size() == 2);
     assertThat(
-            there
+            target
                 .getObjectAsBytes(r -> r.bucket(BUCKET).key("key").versionId("null"))
                 .asUtf8String())
         .isEqualTo("of the second site");
@@ -382,130 +385,133 @@ class ReplicationTest {
 
   @Test
   void an_object_that_the_other_site_refuses_does_not_stop_the_others() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    put(here, "first", "text");
+    source.createBucket(r -> r.bucket(BUCKET));
+    put(source, "first", "text");
     replicate(first, "start", "--to", toSecond.address().toString());
     Await.await(
-        TIMEOUT, () -> head(here, "first").replicationStatus() == ReplicationStatus.COMPLETED);
+        TIMEOUT, () -> head(source, "first").replicationStatus() == ReplicationStatus.COMPLETED);
     var policy =
         """
         {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*",
           "Action": "s3:PutObject", "Resource": "arn:aws:s3:::photos/refused"}]}
         """;
-    there.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
+    target.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
 
-    put(here, "refused", "text");
+    put(source, "refused", "text");
     Await.await(
-        TIMEOUT, () -> head(here, "refused").replicationStatus() == ReplicationStatus.FAILED);
-    put(here, "later", "text");
-    Await.await(TIMEOUT, () -> versions(there).size() == 2);
+        TIMEOUT, () -> head(source, "refused").replicationStatus() == ReplicationStatus.FAILED);
+    put(source, "later", "text");
+    Await.await(TIMEOUT, () -> versions(target).size() == 2);
 
     replicate(first, "start", "--to", toSecond.address().toString());
-    put(here, "after a resync", "text");
-    Await.await(TIMEOUT, () -> versions(there).size() == 3);
+    put(source, "after a resync", "text");
+    Await.await(TIMEOUT, () -> versions(target).size() == 3);
 
-    there.deleteBucketPolicy(r -> r.bucket(BUCKET));
+    target.deleteBucketPolicy(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
     awaitEqual();
     Await.await(
-        TIMEOUT, () -> head(here, "refused").replicationStatus() == ReplicationStatus.COMPLETED);
+        TIMEOUT, () -> head(source, "refused").replicationStatus() == ReplicationStatus.COMPLETED);
   }
 
   @Test
-  void a_delete_marker_that_a_comparison_cannot_copy_is_counted() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    here.putBucketVersioning(
+  void a_delete_marker_that_a_resync_cannot_replicate_is_counted() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET));
+    source.putBucketVersioning(
         r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
-    put(here, "deleted", "text");
-    here.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
-    there.createBucket(r -> r.bucket(BUCKET));
+    put(source, "deleted", "text");
+    source.deleteObject(r -> r.bucket(BUCKET).key("deleted"));
+    target.createBucket(r -> r.bucket(BUCKET));
     var policy =
         """
         {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*",
           "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::photos/deleted"}]}
         """;
-    there.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
+    target.putBucketPolicy(r -> r.bucket(BUCKET).policy(policy));
 
     run(first, "start", "--to", toSecond.address().toString());
 
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
+    Await.await(
+        TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
   }
 
   @ParameterizedTest(name = "to the second store{0}")
   @ValueSource(strings = {"", "/backup"})
-  void failed_versions_stay_counted_after_a_restart_and_a_comparison_corrects_the_count(String path)
+  void failed_versions_stay_counted_after_a_restart_and_a_resync_corrects_the_count(String path)
       throws Exception {
     var to = toSecond.address() + path;
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     var deleted = putArchived("deleted");
     putArchived("kept");
     replicate(first, "start", "--to", to, "--buckets", BUCKET);
     awaitFailed("2 versions");
 
-    here.close();
+    source.close();
     first.close();
     first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
-    here = first.client();
+    source = first.client();
     putArchived("later");
     awaitFailed("3 versions");
 
-    here.deleteObject(r -> r.bucket(BUCKET).key("deleted").versionId(deleted));
+    source.deleteObject(r -> r.bucket(BUCKET).key("deleted").versionId(deleted));
     replicate(first, "start", "--to", to, "--buckets", BUCKET);
     awaitFailed("2 versions");
   }
 
   /** Writes an object that cannot be replicated, and returns its version id. */
   private String putArchived(String key) {
-    here.putBucketVersioning(
+    source.putBucketVersioning(
         r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
-    return here.putObject(
+    return source
+        .putObject(
             r -> r.bucket(BUCKET).key(key).storageClass(StorageClass.GLACIER),
             RequestBody.fromString("x"))
         .versionId();
   }
 
   private void awaitFailed(String count) throws Exception {
-    Await.await(TIMEOUT, () -> replicate(first, "status").contains(count + " cannot be replicated"));
+    Await.await(
+        TIMEOUT, () -> replicate(first, "status").contains(count + " cannot be replicated"));
   }
 
   @Test
-  void a_copy_needs_the_same_kms_key_as_its_original() throws Exception {
-    for (var s3 : List.of(here, there)) {
+  void a_replica_needs_the_same_kms_key_as_its_original() throws Exception {
+    for (var s3 : List.of(source, target)) {
       // Each site creates a default key of its own.
       s3.createBucket(r -> r.bucket(BUCKET));
       s3.putObject(
           r ->
               r.bucket(BUCKET)
-                  .key(s3 == here ? "default" : "other")
+                  .key(s3 == source ? "default" : "other")
                   .serverSideEncryption("aws:kms"),
           RequestBody.fromString("text"));
     }
     var key = first.createKmsKey();
-    here.putObject(
+    source.putObject(
         r -> r.bucket(BUCKET).key("key").serverSideEncryption("aws:kms").ssekmsKeyId(key),
         RequestBody.fromString("text"));
 
     replicate(first, "start", "--to", toSecond.address().toString());
 
-    Await.await(TIMEOUT, () -> versions(there).size() == 3);
-    assertThat(head(there, "key").ssekmsKeyId()).isEqualTo(key);
-    assertThat(head(there, "default").serverSideEncryptionAsString()).isEqualTo("aws:kms");
-    assertThat(there.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
+    Await.await(TIMEOUT, () -> versions(target).size() == 3);
+    assertThat(head(target, "key").ssekmsKeyId()).isEqualTo(key);
+    assertThat(head(target, "default").serverSideEncryptionAsString()).isEqualTo("aws:kms");
+    assertThat(target.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
         .isEqualTo("text");
   }
 
   @Test
   void a_site_without_the_kms_keys_uses_its_default_key() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     var key = first.createKmsKey();
-    here.putObject(
+    source.putObject(
         r -> r.bucket(BUCKET).key("key").serverSideEncryption("aws:kms").ssekmsKeyId(key),
         RequestBody.fromString("text"));
 
     replicate(first, "start", "--to", toSecond.address().toString(), "--buckets", BUCKET);
 
     awaitEqual();
-    assertThat(head(there, "key").ssekmsKeyId()).isNotNull().isNotEqualTo(key);
+    assertThat(head(target, "key").ssekmsKeyId()).isNotNull().isNotEqualTo(key);
   }
 
   /** Starts a web server that keeps the events that it gets. */
@@ -533,7 +539,7 @@ class ReplicationTest {
             .queueArn("arn:minio:sqs::hook:webhook")
             .eventsWithStrings(events)
             .build();
-    here.putBucketNotificationConfiguration(
+    source.putBucketNotificationConfiguration(
         r -> r.bucket(BUCKET).notificationConfiguration(all -> all.queueConfigurations(rule)));
   }
 
@@ -544,16 +550,16 @@ class ReplicationTest {
     try {
       declare(first, receiver);
       declare(second, receiver);
-      here.createBucket(r -> r.bucket(BUCKET));
+      source.createBucket(r -> r.bucket(BUCKET));
       notifyOf("s3:ObjectCreated:*");
       replicate(first, "start", "--to", toSecond.address().toString());
       replicate(second, "start", "--to", toFirst.address().toString());
-      put(here, "here", "text");
-      put(there, "there", "text");
+      put(source, "here", "text");
+      put(target, "there", "text");
       awaitEqual();
       // Each site sends its events in their order, so an earlier one would have arrived.
-      put(here, "last-here", "text");
-      put(there, "last-there", "text");
+      put(source, "last-here", "text");
+      put(target, "last-there", "text");
       Await.await(TIMEOUT, () -> count(events, "last-here") + count(events, "last-there") == 2);
       assertThat(count(events, "here")).isEqualTo(1);
       assertThat(count(events, "there")).isEqualTo(1);
@@ -567,15 +573,15 @@ class ReplicationTest {
   }
 
   @Test
-  void an_archived_object_is_not_copied_and_an_event_says_so() throws Exception {
+  void an_archived_object_is_not_replicated_and_an_event_says_so() throws Exception {
     var events = new CopyOnWriteArrayList<String>();
     var receiver = receiver(events);
     try {
       declare(first, receiver);
-      here.createBucket(r -> r.bucket(BUCKET));
+      source.createBucket(r -> r.bucket(BUCKET));
       replicate(first, "start", "--to", toSecond.address().toString());
       notifyOf("s3:Replication:*");
-      here.putObject(
+      source.putObject(
           r -> r.bucket(BUCKET).key("archived").storageClass("GLACIER"),
           RequestBody.fromString("x"));
       Await.await(
@@ -593,21 +599,21 @@ class ReplicationTest {
   }
 
   @Test
-  void a_new_start_copies_settings_and_tags_that_changed_meanwhile() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    setTag(here, "team", "web");
-    put(here, "key", "text");
+  void a_new_start_replicates_settings_and_tags_that_changed_meanwhile() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET));
+    setTag(source, "team", "web");
+    put(source, "key", "text");
     replicate(first, "start", "--to", toSecond.address().toString());
     awaitEqual();
-    assertThat(there.getBucketTagging(r -> r.bucket(BUCKET)).tagSet()).hasSize(1);
+    assertThat(target.getBucketTagging(r -> r.bucket(BUCKET)).tagSet()).hasSize(1);
     replicate(second, "start", "--to", toFirst.address().toString());
-    setTag(there, "cost", "7");
-    Await.await(TIMEOUT, () -> hasTag(here, "cost"));
-    here.deleteBucketTagging(r -> r.bucket(BUCKET));
-    Await.await(TIMEOUT, () -> !hasTag(there, "cost"));
+    setTag(target, "cost", "7");
+    Await.await(TIMEOUT, () -> hasTag(source, "cost"));
+    source.deleteBucketTagging(r -> r.bucket(BUCKET));
+    Await.await(TIMEOUT, () -> !hasTag(target, "cost"));
     assertThat(replicate(first, "stop")).contains("is no longer replicated");
     assertThat(replicate(first, "stop")).contains("No bucket is replicated");
-    here.putObjectTagging(
+    source.putObjectTagging(
         r ->
             r.bucket(BUCKET)
                 .key("key")
@@ -615,7 +621,7 @@ class ReplicationTest {
     replicate(first, "start", "--to", toSecond.address().toString());
     Await.await(
         TIMEOUT,
-        () -> there.getObjectTagging(r -> r.bucket(BUCKET).key("key")).tagSet().size() == 1);
+        () -> target.getObjectTagging(r -> r.bucket(BUCKET).key("key")).tagSet().size() == 1);
   }
 
   private static void setTag(S3Client s3, String key, String value) {
@@ -637,19 +643,19 @@ class ReplicationTest {
   void a_bucket_is_as_private_at_the_second_site_as_at_the_first() throws Exception {
     // The block came after the policy, which it would refuse.
     for (var bucket : List.of("public", "private")) {
-      here.createBucket(r -> r.bucket(bucket));
-      here.deletePublicAccessBlock(r -> r.bucket(bucket));
+      source.createBucket(r -> r.bucket(bucket));
+      source.deletePublicAccessBlock(r -> r.bucket(bucket));
       var policy =
           """
           {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*",
             "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::%s"}]}
           """
               .formatted(bucket);
-      here.putBucketPolicy(r -> r.bucket(bucket).policy(policy));
+      source.putBucketPolicy(r -> r.bucket(bucket).policy(policy));
     }
     blockPublicAccess("private");
     replicate(first, "start", "--to", toSecond.address().toString());
-    assertThat(there.getBucketPolicy(r -> r.bucket("private")).policy()).contains("ListBucket");
+    assertThat(target.getBucketPolicy(r -> r.bucket("private")).policy()).contains("ListBucket");
     assertThat(anonymousListing(second, "private")).isEqualTo(403);
     assertThat(anonymousListing(second, "public")).isEqualTo(200);
     blockPublicAccess("public");
@@ -657,21 +663,21 @@ class ReplicationTest {
   }
 
   @Test
-  void access_control_lists_and_quotas_are_copied() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET).objectOwnership(ObjectOwnership.OBJECT_WRITER));
-    here.deletePublicAccessBlock(r -> r.bucket(BUCKET));
-    put(here, "old", "text");
-    here.putObjectAcl(r -> r.bucket(BUCKET).key("old").acl(ObjectCannedACL.PUBLIC_READ));
+  void access_control_lists_and_quotas_are_replicated() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET).objectOwnership(ObjectOwnership.OBJECT_WRITER));
+    source.deletePublicAccessBlock(r -> r.bucket(BUCKET));
+    put(source, "old", "text");
+    source.putObjectAcl(r -> r.bucket(BUCKET).key("old").acl(ObjectCannedACL.PUBLIC_READ));
     replicate(first, "start", "--to", toSecond.address().toString());
     Await.await(TIMEOUT, () -> anonymousRead(second, "old") == 200);
-    here.putObject(
+    source.putObject(
         r -> r.bucket(BUCKET).key("large").acl(ObjectCannedACL.PUBLIC_READ),
         RequestBody.fromBytes(new byte[20_000]));
     Await.await(TIMEOUT, () -> anonymousRead(second, "large") == 200);
-    here.putObjectAcl(r -> r.bucket(BUCKET).key("old").acl(ObjectCannedACL.PRIVATE));
+    source.putObjectAcl(r -> r.bucket(BUCKET).key("old").acl(ObjectCannedACL.PRIVATE));
     Await.await(TIMEOUT, () -> anonymousRead(second, "old") == 403);
 
-    var account = here.getBucketAcl(r -> r.bucket(BUCKET)).owner().id();
+    var account = source.getBucketAcl(r -> r.bucket(BUCKET)).owner().id();
     String[] quota = {"quota", "set", "--account", account, "--objects", "2", "--admin"};
     CommandOutput.printed(0, with(quota, first.admin()));
     String[] show = {"quota", "show", "--admin"};
@@ -693,7 +699,7 @@ class ReplicationTest {
       Await.await(TIMEOUT, () -> keys(appThere).equals(List.of("large", "new")));
       put(appThere, "there", "text");
       assertThat(appThere.listBuckets().buckets()).hasSize(1);
-      assertThat(there.listBuckets().buckets()).isEmpty();
+      assertThat(target.listBuckets().buckets()).isEmpty();
     }
   }
 
@@ -711,24 +717,25 @@ class ReplicationTest {
 
   @Test
   void after_an_outage_both_sites_have_the_later_settings() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
     assertThat(replicate(second, "status")).contains("No bucket is replicated");
     Await.await(
-        TIMEOUT, () -> replicate(second, "status").contains("Replication from 127.0.0.1: all changes"));
+        TIMEOUT,
+        () -> replicate(second, "status").contains("Replication from 127.0.0.1: all changes"));
     toSecond.cut();
-    setTag(here, "old", "1");
+    setTag(source, "old", "1");
     Waiting.awaitNextMillisecond();
-    setTag(there, "new", "2");
+    setTag(target, "new", "2");
     Await.await(TIMEOUT, () -> replicate(first, "status").matches("(?s).*photos +\\S+ +1 .*"));
     toSecond.repair();
     replicate(second, "start", "--to", toFirst.address().toString());
-    Await.await(TIMEOUT, () -> hasTag(here, "new"));
-    assertThat(hasTag(there, "new")).isTrue();
+    Await.await(TIMEOUT, () -> hasTag(source, "new"));
+    assertThat(hasTag(target, "new")).isTrue();
   }
 
   private void blockPublicAccess(String bucket) {
-    here.putPublicAccessBlock(
+    source.putPublicAccessBlock(
         r ->
             r.bucket(bucket)
                 .publicAccessBlockConfiguration(
@@ -746,15 +753,15 @@ class ReplicationTest {
   }
 
   @Test
-  void a_new_bucket_is_copied_soon_although_the_one_before_took_long() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
+  void a_new_bucket_is_replicated_soon_although_the_one_before_took_long() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET));
     replicate(first, "start", "--to", toSecond.address().toString());
     toSecond.delay(Duration.ofSeconds(4));
-    here.createBucket(r -> r.bucket("slow"));
-    Await.await(TIMEOUT, () -> hasBucket(there, "slow"));
+    source.createBucket(r -> r.bucket("slow"));
+    Await.await(TIMEOUT, () -> hasBucket(target, "slow"));
     toSecond.delay(Duration.ZERO);
-    here.createBucket(r -> r.bucket("soon"));
-    Await.await(Duration.ofMinutes(1), () -> hasBucket(there, "soon"));
+    source.createBucket(r -> r.bucket("soon"));
+    Await.await(Duration.ofMinutes(1), () -> hasBucket(target, "soon"));
   }
 
   private static boolean hasBucket(S3Client s3, String name) {
@@ -762,15 +769,15 @@ class ReplicationTest {
   }
 
   @Test
-  void a_repeated_restore_of_copies_finds_nothing_to_do() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
-    put(here, "key", "good");
+  void a_repeated_restore_of_replicas_finds_nothing_to_do() throws Exception {
+    source.createBucket(r -> r.bucket(BUCKET));
+    put(source, "key", "good");
     replicate(first, "start", "--to", toSecond.address().toString());
     awaitEqual();
     Waiting.awaitNextMillisecond();
     var moment = Instant.now().toString();
     Waiting.awaitNextMillisecond();
-    put(there, "key", "bad");
+    put(target, "key", "bad");
     var data = folder.resolve("second").toString();
     String[] restore = {"restore", "s3://" + BUCKET, "--at", moment, "--yes", "--data", data};
     assertThat(CommandOutput.printed(0, restore)).contains("1 object (4 B) restored");
@@ -779,7 +786,7 @@ class ReplicationTest {
 
   @Test
   void users_work_at_the_second_site_and_lose_their_rights_there_too() throws Exception {
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     var key = addUser("anna");
     replicate(first, "start", "--to", toSecond.address().toString());
     try (var anna = second.client(key.accessKeyId(), key.secret())) {
@@ -820,15 +827,15 @@ class ReplicationTest {
 
   @Test
   void a_store_is_no_second_site_of_itself() {
-    here.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket(BUCKET));
     assertThat(run(first, "start", "--to", toFirst.address().toString()))
         .startsWith("1 ")
         .contains("is this store itself");
   }
 
   @Test
-  void a_target_that_cannot_take_copies_is_refused_with_the_reason() {
-    here.createBucket(r -> r.bucket(BUCKET));
+  void a_target_that_cannot_take_replicas_is_refused_with_the_reason() {
+    source.createBucket(r -> r.bucket(BUCKET));
     var out = new StringWriter();
     int status =
         new CommandLine(
@@ -841,7 +848,7 @@ class ReplicationTest {
             .setErr(new PrintWriter(out))
             .execute("start", "--to", toSecond.address().toString(), "--admin", first.admin());
     assertThat(status).isNotZero();
-    assertThat(here.getBucketVersioning(r -> r.bucket(BUCKET)).status())
+    assertThat(source.getBucketVersioning(r -> r.bucket(BUCKET)).status())
         .isNotEqualTo(BucketVersioningStatus.ENABLED);
   }
 }

@@ -30,9 +30,9 @@ import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.record.BucketLogs;
+import ninebark.gateway.record.DeliveryProblems;
 import ninebark.gateway.record.RecentRefusals;
 import ninebark.gateway.record.RecentRequests;
-import ninebark.gateway.record.RefusedDeliveries;
 import ninebark.gateway.record.RequestAudit;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.record.RequestRecorder;
@@ -47,8 +47,8 @@ import ninebark.gateway.s3.operation.Operations;
 import ninebark.gateway.s3.origin.ObjectFetcher;
 import ninebark.gateway.s3.origin.Origins;
 import ninebark.gateway.s3.origin.ReadThroughIndex;
+import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTargets;
-import ninebark.gateway.s3.targets.SharedSettings;
 import ninebark.gateway.s3.watch.ChangeWatches;
 import ninebark.gateway.services.ServiceRequests;
 import ninebark.gateway.services.console.Console;
@@ -88,7 +88,7 @@ public final class Gateway implements Worker.Owner {
   private final Origins origins;
   private final ObjectFetcher fetcher;
   private final LogDelivery logDelivery;
-  private final RefusedDeliveries refusals;
+  private final DeliveryProblems refusals;
   private final ChangeWatches watches;
   private final Destinations destinations;
   private final ChangeFeeds feeds;
@@ -108,7 +108,7 @@ public final class Gateway implements Worker.Owner {
       Origins origins,
       ObjectFetcher fetcher,
       LogDelivery logDelivery,
-      RefusedDeliveries refusals,
+      DeliveryProblems refusals,
       ChangeWatches watches,
       Destinations destinations,
       ChangeFeeds feeds,
@@ -201,7 +201,7 @@ public final class Gateway implements Worker.Owner {
         new Origins(index, documents, secrets, config.limits().internal().originTimeout());
     var authorizer =
         new RequestAuthorizer(index, origins, documents, identities, new RecentRefusals());
-    var refusals = new RefusedDeliveries(clock);
+    var refusals = new DeliveryProblems(clock);
     var bucketLogs =
         new BucketLogs(
             Counter.builder("ninebark.s3.bucketlogs.lost")
@@ -250,7 +250,7 @@ public final class Gateway implements Worker.Owner {
             secrets,
             index,
             replicationTargets,
-            new SharedSettings(index, destinations));
+            new ReplicatedSettings(index, destinations));
     var iamApi = new IamApi(identities, secrets, directory);
     var requestAudit = new RequestAudit(audit);
     var recorder = new RequestRecorder(requestAudit, bucketLogs, traffic, tracer, clock, registry);
@@ -402,7 +402,7 @@ public final class Gateway implements Worker.Owner {
   }
 
   /** Returns the access logs and inventories that are refused by their targets or incomplete. */
-  public List<String> refusedDeliveries() {
+  public List<String> deliveryProblems() {
     return refusals.recent();
   }
 

@@ -19,7 +19,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.InventoryDocument;
-import ninebark.gateway.record.RefusedDeliveries;
+import ninebark.gateway.record.DeliveryProblems;
 import ninebark.gateway.s3.inventory.InventoryReport;
 import ninebark.gateway.s3.operation.BucketInventory;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
@@ -52,13 +52,13 @@ final class InventoryWorker implements Worker.Owner, AutoCloseable {
 
   private final Index index;
   private final ServiceWrites writes;
-  private final RefusedDeliveries refusals;
+  private final DeliveryProblems refusals;
   private final InstantSource clock;
   private final BackgroundLoop loop;
   private volatile BooleanSupplier isActive = () -> false;
 
   InventoryWorker(
-      Index index, ServiceWrites writes, RefusedDeliveries refusals, InstantSource clock) {
+      Index index, ServiceWrites writes, DeliveryProblems refusals, InstantSource clock) {
     this.index = index;
     this.writes = writes;
     this.refusals = refusals;

@@ -17,7 +17,7 @@ import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.LoggingDocument;
 import ninebark.gateway.protocol.request.RequestIds;
 import ninebark.gateway.record.BucketLogs;
-import ninebark.gateway.record.RefusedDeliveries;
+import ninebark.gateway.record.DeliveryProblems;
 import ninebark.gateway.s3.operation.BucketLogging;
 import ninebark.metadata.Bucket;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -44,7 +44,7 @@ final class LogDelivery implements Worker.Owner, AutoCloseable {
   private final BucketLogs logs;
   private final BucketDocuments documents;
   private final ServiceWrites writes;
-  private final RefusedDeliveries refusals;
+  private final DeliveryProblems refusals;
   private final InstantSource clock;
   private final BackgroundLoop loop;
 
@@ -55,7 +55,7 @@ final class LogDelivery implements Worker.Owner, AutoCloseable {
       BucketLogs logs,
       BucketDocuments documents,
       ServiceWrites writes,
-      RefusedDeliveries refusals,
+      DeliveryProblems refusals,
       InstantSource clock,
       Duration delay) {
     this.logs = logs;

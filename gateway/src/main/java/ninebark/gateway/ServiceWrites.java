@@ -23,7 +23,8 @@ record ServiceWrites(Index index, RequestAuthorizer authorizer, Handlers handler
   /**
    * The bucket that a service writes into.
    *
-   * @param owner id or number of the account that must own it; another account's bucket may have taken its name
+   * @param owner id or number of the account that must own it; another account's bucket may have
+   *     taken its name
    */
   record Target(String bucket, Optional<String> owner) {}
 

@@ -31,7 +31,7 @@ import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminAuthorizer;
-import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.Index;
 import org.junit.jupiter.api.AfterAll;
@@ -87,18 +87,18 @@ class AdminServerTest {
         new AdminServer.Monitoring(
             Path.of("/the data"), () -> List.copyOf(REASONS), () -> "metric 1\n", TOKEN),
         Optional.of(
-            new AdminServer.ProtectedPages(
+            new AdminServer.ProtectedEndpoints(
                 new AdminAuthorizer(
                     local, gateway.identities(), TestStore.ROOT, InstantSource.system()),
                 Map.of(
                     "/status",
-                    AdminPage.get(
-                        AdminAction.GET_STATUS, _ -> AdminPage.Response.json(List.of("well"))),
+                    AdminEndpoint.get(
+                        AdminAction.GET_STATUS, _ -> AdminEndpoint.Response.json(List.of("well"))),
                     "/fail",
-                    AdminPage.post(
+                    AdminEndpoint.post(
                         AdminAction.MANAGE_DISKS,
                         request ->
-                            AdminPage.Response.json(
+                            AdminEndpoint.Response.json(
                                 request.parameter("disk").orElse("") + request.document()))),
                 AuditLog.NONE)),
         UnaryOperator.identity());

@@ -14,7 +14,7 @@ import ninebark.gateway.access.identities.ConsoleSessions;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.services.admin.AdminAction;
-import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminEndpoint;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -37,12 +37,12 @@ class ConsoleTest {
         store.admin(
             Map.of(
                 "/status",
-                AdminPage.get(
-                    AdminAction.GET_STATUS, _ -> AdminPage.Response.json(List.of("well"))),
+                AdminEndpoint.get(
+                    AdminAction.GET_STATUS, _ -> AdminEndpoint.Response.json(List.of("well"))),
                 "/fail",
-                AdminPage.post(
+                AdminEndpoint.post(
                     AdminAction.MANAGE_DISKS,
-                    request -> AdminPage.Response.json(request.document()))));
+                    request -> AdminEndpoint.Response.json(request.document()))));
     try (var s3 = store.sdk()) {
       s3.createBucket(r -> r.bucket("docs"));
       s3.putObject(

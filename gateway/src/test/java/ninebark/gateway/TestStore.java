@@ -40,7 +40,7 @@ import ninebark.gateway.s3.backend.StorageClasses.StorageClass.Unavailable;
 import ninebark.gateway.s3.origin.Origins;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminAuthorizer;
-import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Index;
@@ -152,8 +152,8 @@ public final class TestStore implements AutoCloseable {
   }
 
   /** Returns the access logs and inventories that their target buckets refuse. */
-  public List<String> refusedDeliveries() {
-    return gateway.refusedDeliveries();
+  public List<String> deliveryProblems() {
+    return gateway.deliveryProblems();
   }
 
   public ChangeSender notifications() {
@@ -257,7 +257,7 @@ public final class TestStore implements AutoCloseable {
   }
 
   /** Starts an admin listener with the web console. */
-  public HttpServer admin(Map<String, AdminPage> pages) throws IOException {
+  public HttpServer admin(Map<String, AdminEndpoint> pages) throws IOException {
     var localKeys = new Accounts(List.of(new Account(ROOT, "root", Map.of("LOCAL", "secret"))));
     var authorizer = new AdminAuthorizer(localKeys, identities(), ROOT, InstantSource.system());
     return AdminServer.start(
@@ -265,7 +265,7 @@ public final class TestStore implements AutoCloseable {
         HttpConfig.DEFAULT,
         Optional.empty(),
         new AdminServer.Monitoring(folder, List::of, () -> "", "token"),
-        Optional.of(new AdminServer.ProtectedPages(authorizer, pages, AuditLog.NONE)),
+        Optional.of(new AdminServer.ProtectedEndpoints(authorizer, pages, AuditLog.NONE)),
         service -> gateway.console(service, authorizer.processId()));
   }
 

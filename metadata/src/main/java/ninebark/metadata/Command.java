@@ -50,7 +50,8 @@ public sealed interface Command<R extends Reply> {
       implements Command<Reply> {}
 
   /**
-   * A command of the keyspace for another than the root partition. That partition has a copy of the bucket, which must not be older than the settings with which the request was authorized.
+   * A command of the keyspace for another than the root partition. That partition has a copy of the
+   * bucket, which must not be older than the settings with which the request was authorized.
    *
    * @param bucketEpoch epoch of the bucket that the sender knows
    * @param command as {@link ninebark.metadata.rows.CommandFormat} writes it
@@ -150,7 +151,9 @@ public sealed interface Command<R extends Reply> {
   }
 
   /**
-   * Applies a replicated change of a bucket's setting. The last writer wins: it is ignored if the setting was changed later at this site. So both sites converge, in whatever order changes arrive.
+   * Applies a replicated change of a bucket's setting. The last writer wins: it is ignored if the
+   * setting was changed later at this site. So both sites converge, in whatever order changes
+   * arrive.
    *
    * @param changed time of the change at the source
    */
@@ -317,8 +320,8 @@ public sealed interface Command<R extends Reply> {
   }
 
   /**
-   * Lowers this partition's share of a quota, so that another partition can get more. Refused if the
-   * partition knows another quota, or a later round.
+   * Lowers this partition's share of a quota, so that another partition can get more. Refused if
+   * the partition knows another quota, or a later round.
    *
    * @param round number of the round in which a gateway collects shares from all partitions; 0 to
    *     begin one in the root partition
@@ -353,7 +356,8 @@ public sealed interface Command<R extends Reply> {
   record EndPartition(UUID group) implements Root<Reply.EndPartition> {}
 
   /**
-   * Absorbs the next partition, which was merged away. It is idempotent, also if several gateways send it.
+   * Absorbs the next partition, which was merged away. It is idempotent, also if several gateways
+   * send it.
    *
    * @param group the Raft group of the next partition
    * @param rows its rows, see {@link Query.ReadEndedPartition}

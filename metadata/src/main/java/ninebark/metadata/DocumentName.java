@@ -32,7 +32,8 @@ public record DocumentName(String kind, String id) {
   public static final DocumentName REPLICATION = of("replication");
 
   /**
-   * Name of the document of a bucket whose settings and changes come from another site too. That site sends the events of its changes.
+   * Name of the document of a bucket whose settings and changes come from another site too. That
+   * site sends the events of its changes.
    */
   public static final DocumentName SHARED = of("ninebark-shared");
 

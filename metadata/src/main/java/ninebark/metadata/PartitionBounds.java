@@ -18,7 +18,10 @@ public record PartitionBounds(Optional<Partition> own, Optional<Partition> next,
     this(own, next, false);
   }
 
-  /** Returns the partition to ask for a key that this partition does not have; empty if it is before. */
+  /**
+   * Returns the partition to ask for a key that this partition does not have; empty if it is
+   * before.
+   */
   public Optional<Partition> referral() {
     return hasEnded ? Optional.empty() : next;
   }

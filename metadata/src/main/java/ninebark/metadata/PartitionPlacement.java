@@ -56,7 +56,8 @@ public final class PartitionPlacement {
   }
 
   /**
-   * Returns the number of replicas that each partition but the root partition has on so many servers.
+   * Returns the number of replicas that each partition but the root partition has on so many
+   * servers.
    */
   public static int replicaCount(int serverCount) {
     return serverCount <= MAX_FULL_REPLICAS ? serverCount : SPREAD_REPLICAS;

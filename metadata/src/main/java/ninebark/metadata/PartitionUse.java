@@ -11,7 +11,8 @@ import java.util.Set;
  * @param requestsPerMinute queries and commands
  * @param hottest the key with the most requests, if any has a tenth of them
  * @param isTrimmed false after a split, until the rows of keys in other partitions are removed
- * @param mergeObstacle the reason why its predecessor cannot absorb the partition now; empty if it can
+ * @param mergeObstacle the reason why its predecessor cannot absorb the partition now; empty if it
+ *     can
  */
 public record PartitionUse(
     Members members,

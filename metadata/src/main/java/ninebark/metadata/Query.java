@@ -400,7 +400,9 @@ public sealed interface Query<R> {
 
   record ReadClusterMap() implements OfRoot<Optional<ClusterMap>> {}
 
-  /** Returns the cluster map if its epoch is higher than {@code epoch}. Processes ask all the time. */
+  /**
+   * Returns the cluster map if its epoch is higher than {@code epoch}. Processes ask all the time.
+   */
   record ReadNewerClusterMap(long epoch) implements OfRoot<Optional<ClusterMap>> {}
 
   /**
@@ -483,7 +485,8 @@ public sealed interface Query<R> {
   record ReadPartitionBounds() implements OfRoot<PartitionBounds> {}
 
   /**
-   * Returns the rows of a partition that was merged away, for {@link Command.TakePartition}; empty otherwise.
+   * Returns the rows of a partition that was merged away, for {@link Command.TakePartition}; empty
+   * otherwise.
    */
   record ReadEndedPartition() implements OfRoot<Optional<byte[]>> {}
 

@@ -19,7 +19,8 @@ public sealed interface Reply {
   /**
    * The key belongs to another partition, so the command had no effect.
    *
-   * @param next the next partition, which may have been split since; empty if the key is before this partition
+   * @param next the next partition, which may have been split since; empty if the key is before
+   *     this partition
    */
   record Moved(Optional<Partition> next) implements Reply {}
 

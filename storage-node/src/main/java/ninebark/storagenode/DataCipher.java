@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each stripe and each short body has a key of its own: HMAC-SHA256 of an id that is never used
  * twice, under a key derived from the root key. So the nonce only has to number the blocks of a
- * stripe. A block that was changed, moved within its stripe or taken from another stripe is refused.
+ * stripe. A block that was changed, moved within its stripe or taken from another stripe is
+ * refused.
  *
  * <p>Threads: safe. Each call borrows a worker with a cipher.
  */

@@ -113,8 +113,8 @@ final class Framing {
   }
 
   /**
-   * Returns the line end of the previous chunk and the head of the current chunk. For the last chunk, also
-   * the end of the body.
+   * Returns the line end of the previous chunk and the head of the current chunk. For the last
+   * chunk, also the end of the body.
    */
   private ByteBuf chunkHead() {
     var head = allocator.directBuffer(256);

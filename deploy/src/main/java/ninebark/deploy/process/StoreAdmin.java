@@ -12,33 +12,33 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.audit.DenialPages;
+import ninebark.deploy.admin.audit.DenialEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
-import ninebark.deploy.admin.diagnose.DiagnosePages;
-import ninebark.deploy.admin.disk.DiskPages;
+import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
+import ninebark.deploy.admin.disk.DiskEndpoints;
+import ninebark.deploy.admin.durability.DurabilityEndpoints;
 import ninebark.deploy.admin.durability.DurabilityMonitor;
-import ninebark.deploy.admin.durability.DurabilityPages;
 import ninebark.deploy.admin.durability.LabPage;
-import ninebark.deploy.admin.events.EventPages;
-import ninebark.deploy.admin.explain.AccessPages;
-import ninebark.deploy.admin.explain.ExplainPages;
-import ninebark.deploy.admin.explain.RequestPages;
-import ninebark.deploy.admin.imports.ImportPages;
-import ninebark.deploy.admin.keys.KeysPages;
-import ninebark.deploy.admin.lifecycle.ClassesPages;
-import ninebark.deploy.admin.lifecycle.LifecyclePages;
+import ninebark.deploy.admin.events.EventEndpoints;
+import ninebark.deploy.admin.explain.AccessEndpoints;
+import ninebark.deploy.admin.explain.ExplainEndpoints;
+import ninebark.deploy.admin.explain.RequestEndpoints;
+import ninebark.deploy.admin.imports.ImportEndpoints;
+import ninebark.deploy.admin.keys.KeysEndpoints;
+import ninebark.deploy.admin.lifecycle.ClassesEndpoints;
+import ninebark.deploy.admin.lifecycle.LifecycleEndpoints;
 import ninebark.deploy.admin.lifecycle.NextAction;
-import ninebark.deploy.admin.lifecycle.ReencodingPages;
-import ninebark.deploy.admin.migrate.OriginPages;
-import ninebark.deploy.admin.quota.QuotaPages;
-import ninebark.deploy.admin.replicate.ReplicationPages;
-import ninebark.deploy.admin.scrub.ScrubPages;
+import ninebark.deploy.admin.lifecycle.ReencodingEndpoints;
+import ninebark.deploy.admin.migrate.OriginEndpoints;
+import ninebark.deploy.admin.quota.QuotaEndpoints;
+import ninebark.deploy.admin.replicate.ReplicateEndpoints;
+import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.status.ConfiguredClass;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.admin.status.ServerReport;
 import ninebark.deploy.admin.status.StatusCollector;
-import ninebark.deploy.admin.status.StatusPages;
-import ninebark.deploy.admin.upgrade.UpgradePages;
+import ninebark.deploy.admin.status.StatusEndpoints;
+import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
@@ -51,7 +51,7 @@ import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
 import ninebark.gateway.services.admin.AdminAuthorizer;
-import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.gateway.services.kms.KeyUseMonitor;
 import ninebark.metadata.AccountId;
@@ -119,7 +119,7 @@ final class StoreAdmin {
     resources.workers().bind(meters);
     listener =
         listener(
-            pages(inputs.environment()),
+            endpoints(inputs.environment()),
             MetricsToken.obtain(inputs.environment(), data.folder.root(), data.rootKeys));
     gateway.minio().setReport(new ServerReport(status, this::reasonsNotReady, Version.ofBuild()));
     resources.add(() -> listener.close(Duration.ZERO));
@@ -133,12 +133,12 @@ final class StoreAdmin {
     failedCommands.start();
   }
 
-  private Map<String, AdminPage> pages(Map<String, String> environment) {
-    var pages = new HashMap<String, AdminPage>();
-    pages.putAll(ScrubPages.of(workers.scrubber, buckets, data.cipher));
-    pages.putAll(DurabilityPages.of(durability));
-    pages.putAll(
-        new DiskPages(
+  private Map<String, AdminEndpoint> endpoints(Map<String, String> environment) {
+    var endpoints = new HashMap<String, AdminEndpoint>();
+    endpoints.putAll(ScrubEndpoints.of(workers.scrubber, buckets, data.cipher));
+    endpoints.putAll(DurabilityEndpoints.of(durability));
+    endpoints.putAll(
+        new DiskEndpoints(
                 data.map,
                 data.disks,
                 data.joiningDisks,
@@ -148,43 +148,48 @@ final class StoreAdmin {
                 workers.diskFailover::untilFailed,
                 clock,
                 data.folder.root())
-            .pages());
+            .endpoints());
     var order = workers.transitions.classOrder();
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
-    pages.putAll(
-        ExplainPages.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
-    pages.putAll(ClassesPages.of(data.index, buckets, config, data.classes));
-    pages.putAll(
-        new LifecyclePages(data.index, workers.rules, order, config.lifecycle(), clock)
-            .pages(workers.lifecycle));
-    pages.putAll(StatusPages.of(s3.url(gateway.address()), status, gateway.recentRequests()));
-    pages.putAll(AccessPages.of(gateway.explainer()));
-    pages.putAll(new DenialPages(data.folder.audit()).pages());
-    pages.putAll(new RequestPages(gateway.explainer(), gateway.slowRequests(), data.map).pages());
-    pages.putAll(new QuotaPages(data.index, buckets, quotas, gateway.identities()).pages());
-    pages.putAll(new OriginPages(data.index, gateway.origins()).pages());
-    pages.putAll(
-        new ReplicationPages(data.index, s3.copiedBuckets, s3.copiedIdentities, clock).pages());
-    pages.putAll(
-        new EventPages(data.index, gateway.destinations(), gateway.notifications()::failures, clock)
-            .pages());
-    pages.putAll(new ImportPages(gateway.identities()).pages());
-    pages.putAll(
-        new KeysPages(
+    endpoints.putAll(
+        ExplainEndpoints.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
+    endpoints.putAll(ClassesEndpoints.of(data.index, buckets, config, data.classes));
+    endpoints.putAll(
+        new LifecycleEndpoints(data.index, workers.rules, order, config.lifecycle(), clock)
+            .endpoints(workers.lifecycle));
+    endpoints.putAll(
+        StatusEndpoints.of(s3.url(gateway.address()), status, gateway.recentRequests()));
+    endpoints.putAll(AccessEndpoints.of(gateway.explainer()));
+    endpoints.putAll(new DenialEndpoints(data.folder.audit()).endpoints());
+    endpoints.putAll(
+        new RequestEndpoints(gateway.explainer(), gateway.slowRequests(), data.map).endpoints());
+    endpoints.putAll(
+        new QuotaEndpoints(data.index, buckets, quotas, gateway.identities()).endpoints());
+    endpoints.putAll(new OriginEndpoints(data.index, gateway.origins()).endpoints());
+    endpoints.putAll(
+        new ReplicateEndpoints(data.index, s3.replicatedBuckets, s3.identityReplication, clock)
+            .endpoints());
+    endpoints.putAll(
+        new EventEndpoints(
+                data.index, gateway.destinations(), gateway.notifications()::failures, clock)
+            .endpoints());
+    endpoints.putAll(new ImportEndpoints(gateway.identities()).endpoints());
+    endpoints.putAll(
+        new KeysEndpoints(
                 gateway.identities(),
                 gateway.origins(),
                 gateway.replicationTargets(),
                 data.rootKey,
                 keyUses,
                 clock)
-            .pages());
-    pages.putAll(ReencodingPages.of(workers.reencodings));
-    pages.putAll(UpgradePages.of(data.index, Version.ofBuild()));
-    pages.putAll(
-        new DiagnosePages(
-                Version.ofBuild(), config, environment, secretFiles(), meters::scrape, pages)
-            .page());
-    return pages;
+            .endpoints());
+    endpoints.putAll(ReencodingEndpoints.of(workers.reencodings));
+    endpoints.putAll(UpgradeEndpoints.of(data.index, Version.ofBuild()));
+    endpoints.putAll(
+        new DiagnoseEndpoints(
+                Version.ofBuild(), config, environment, secretFiles(), meters::scrape, endpoints)
+            .endpoint());
+    return endpoints;
   }
 
   private DurabilityMonitor durability() {
@@ -251,11 +256,11 @@ final class StoreAdmin {
             s3.audit::failure,
             () -> s3.auditCopies.stream().flatMap(copy -> copy.failure().stream()).toList(),
             () ->
-                Stream.of(gateway.notifications().failures(), s3.copiedBuckets.failures())
+                Stream.of(gateway.notifications().failures(), s3.replicatedBuckets.failures())
                     .flatMap(List::stream)
                     .toList(),
-            gateway::refusedDeliveries,
-            s3.copiedBuckets::failedVersionCount,
+            gateway::deliveryProblems,
+            s3.replicatedBuckets::failedVersionCount,
             failedCommands,
             resources.workers()),
         clock,
@@ -280,7 +285,7 @@ final class StoreAdmin {
         data.rootKey.file().toAbsolutePath().normalize());
   }
 
-  private HttpServer listener(Map<String, AdminPage> pages, String metricsToken)
+  private HttpServer listener(Map<String, AdminEndpoint> endpoints, String metricsToken)
       throws IOException {
     var request = new SelfRequest(s3.localClient());
     var authorizer =
@@ -299,7 +304,7 @@ final class StoreAdmin {
             },
             meters::scrape,
             metricsToken),
-        Optional.of(new AdminServer.ProtectedPages(authorizer, pages, s3.audit)),
+        Optional.of(new AdminServer.ProtectedEndpoints(authorizer, endpoints, s3.audit)),
         service -> new LabPage(gateway.console(service, authorizer.processId())));
   }
 

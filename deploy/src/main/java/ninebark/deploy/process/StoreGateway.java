@@ -26,10 +26,10 @@ import ninebark.gateway.record.audit.AuditCopy;
 import ninebark.gateway.record.audit.AuditDestination;
 import ninebark.gateway.record.audit.AuditWriter;
 import ninebark.gateway.remote.backup.SettingsBackup;
-import ninebark.gateway.remote.replication.CopiedBuckets;
-import ninebark.gateway.remote.replication.CopiedIdentities;
+import ninebark.gateway.remote.replication.IdentityReplication;
+import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
-import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.metadata.TracedIndex;
 import ninebark.storagenode.background.ClientTraffic;
 
@@ -49,8 +49,8 @@ final class StoreGateway {
   final AuditWriter audit;
   final List<AuditCopy> auditCopies;
   final Gateway gateway;
-  final CopiedIdentities copiedIdentities;
-  final CopiedBuckets copiedBuckets;
+  final IdentityReplication identityReplication;
+  final ReplicatedBuckets replicatedBuckets;
 
   /**
    * @param drainTimeout returns the time for running requests when the store is closed
@@ -95,15 +95,16 @@ final class StoreGateway {
     gateway.feeds().add(replication);
     gateway
         .replicationTargets()
-        .setProgress(new CopyProgress(clock.instant(), replication::failures));
-    copiedIdentities = resources.add(new CopiedIdentities(gateway.identities().shared(), clock));
-    copiedBuckets =
+        .setProgress(new ReplicationProgress(clock.instant(), replication::failures));
+    identityReplication =
+        resources.add(new IdentityReplication(gateway.identities().shared(), clock));
+    replicatedBuckets =
         resources.add(
-            new CopiedBuckets(
+            new ReplicatedBuckets(
                 data.index,
                 gateway.replicationTargets(),
                 copies,
-                copiedIdentities,
+                identityReplication,
                 data::isRootKeySaved,
                 clock));
     auditCopies = auditCopies(inputs.name());
@@ -113,7 +114,7 @@ final class StoreGateway {
 
   void start(BooleanSupplier isBackgroundLeader) {
     gateway.startBackgroundWork(isBackgroundLeader);
-    copiedBuckets.start(isBackgroundLeader);
+    replicatedBuckets.start(isBackgroundLeader);
   }
 
   private Replication replication(ClientTraffic traffic) throws IOException {

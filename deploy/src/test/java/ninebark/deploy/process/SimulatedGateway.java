@@ -20,7 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.disk.DiskPages;
+import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.lifecycle.DocumentRules;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.GatewayConfig;
@@ -40,7 +40,7 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
-import ninebark.gateway.services.admin.AdminPage;
+import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.lifecycle.GarbageCollectionConfig;
 import ninebark.lifecycle.GarbageCollector;
 import ninebark.lifecycle.rules.LifecycleConfig;
@@ -137,7 +137,7 @@ public final class SimulatedGateway {
   private final Scrubber scrubber;
   private final BackgroundLeader backgroundLeader;
   private final ReplicationTargets replicationTargets;
-  private final Map<String, AdminPage> diskPages;
+  private final Map<String, AdminEndpoint> diskPages;
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
 
   /**
@@ -298,7 +298,7 @@ public final class SimulatedGateway {
     replicationTargets.setTest(copies::test);
     gateway.feeds().add(new ChangeSender("replication", copies, index, clock, meters));
     diskPages =
-        new DiskPages(
+        new DiskEndpoints(
                 map,
                 disks,
                 (_, _, _) -> {
@@ -310,7 +310,7 @@ public final class SimulatedGateway {
                 watcher::untilFailed,
                 clock,
                 Path.of(""))
-            .pages();
+            .endpoints();
     scrubber.start();
     watcher.start();
     rebalancer.start();
@@ -380,7 +380,8 @@ public final class SimulatedGateway {
             .get("/disks/" + command)
             .handler()
             .handle(
-                new AdminPage.Request(QueryParameters.parse("node=" + node, 1).orElseThrow(), ""));
+                new AdminEndpoint.Request(
+                    QueryParameters.parse("node=" + node, 1).orElseThrow(), ""));
     return response.status() == 200 ? Optional.empty() : Optional.of(response.text());
   }
 

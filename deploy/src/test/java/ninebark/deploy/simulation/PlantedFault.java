@@ -55,7 +55,7 @@ enum PlantedFault {
   /** A partition erases stripes that objects of another partition share. */
   SHARED_STRIPES(
       "metadata/src/main/java/ninebark/metadata/state/GarbageQueue.java",
-      "NumbersRow.encode(key, count | ELSEWHERE)",
+      "NumbersRow.encode(key, count | CROSS_PARTITION)",
       "NumbersRow.encode(key, count)"),
 
   /** An object of the past is read as it is now. */

@@ -290,7 +290,8 @@ final class World {
   }
 
   /**
-   * Stops a node while clients write. When it returns, the node that has taken its shards goes away. Soon this must be no danger.
+   * Stops a node while clients write. When it returns, the node that has taken its shards goes
+   * away. Soon this must be no danger.
    */
   private void loseHandoffDisk() {
     // Damage is another loss, so then the damaged node is the one that goes away.

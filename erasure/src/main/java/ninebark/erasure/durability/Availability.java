@@ -30,8 +30,8 @@ public record Availability(double downShare) {
   }
 
   /**
-   * Returns the availability of {@code needed} of {@code count} independent parts with this availability.
-   * One of them is the parallel case, all of them the series.
+   * Returns the availability of {@code needed} of {@code count} independent parts with this
+   * availability. One of them is the parallel case, all of them the series.
    */
   public Availability atLeast(int needed, int count) {
     return new Availability(

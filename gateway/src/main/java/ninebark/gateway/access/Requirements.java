@@ -97,7 +97,9 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
     }
   }
 
-  /** Removes conditions that make no difference, and alternatives that include another alternative. */
+  /**
+   * Removes conditions that make no difference, and alternatives that include another alternative.
+   */
   private static Set<Map<Assumption, Boolean>> simplified(List<Map<Assumption, Boolean>> allowed) {
     var all = new ArrayList<>(allowed);
     boolean changed = true;
@@ -105,7 +107,8 @@ public record Requirements(List<List<String>> alternatives, boolean isComplete) 
       changed = false;
       for (int i = 0; i < all.size(); i++) {
         var alternative = all.get(i);
-        // One at a time: each of two may make no difference only because the other condition is there.
+        // One at a time: each of two may make no difference only because the other condition is
+        // there.
         var needless =
             alternative.keySet().stream()
                 .filter(condition -> makesNoDifference(condition, alternative, all))

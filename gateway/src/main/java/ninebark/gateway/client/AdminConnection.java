@@ -30,7 +30,7 @@ public final class AdminConnection implements AutoCloseable {
   private static final int PERMANENT_REDIRECT = 308;
   private static final String BUNDLE_VARIABLE = "AWS_CA_BUNDLE";
 
-  /** The longest response of an admin page is a support bundle. */
+  /** The longest response of an admin endpoint is a support bundle. */
   private static final int MAX_RESPONSE_BYTES = 128 << 20;
 
   private final WebClient client;

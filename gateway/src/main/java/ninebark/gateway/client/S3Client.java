@@ -33,7 +33,8 @@ import ninebark.gateway.protocol.request.AccountHeader;
 import ninebark.metadata.AccountId;
 
 /**
- * Client of one store that speaks S3. Once the store has responded, it retries requests that fail for a reason that may pass, such as a restart. Threads: safe.
+ * Client of one store that speaks S3. Once the store has responded, it retries requests that fail
+ * for a reason that may pass, such as a restart. Threads: safe.
  */
 public final class S3Client implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 9;
@@ -94,7 +95,7 @@ public final class S3Client implements AutoCloseable {
   }
 
   /** An error response. */
-  public static final class RefusedException extends IOException {
+  public static final class RequestRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
     /** Errors for objects that the other store can never take. */
@@ -114,7 +115,7 @@ public final class S3Client implements AutoCloseable {
     private final String code;
     private final String reason;
 
-    private RefusedException(
+    private RequestRefusedException(
         S3Client client, int status, String message, String code, String reason) {
       super(message);
       this.client = client;
@@ -271,7 +272,7 @@ public final class S3Client implements AutoCloseable {
    *
    * @param target path and query, percent-encoded
    * @param body creates the body for each attempt
-   * @throws RefusedException if the response is an error
+   * @throws RequestRefusedException if the response is an error
    */
   public <T> Response<T> send(
       String method,
@@ -312,7 +313,7 @@ public final class S3Client implements AutoCloseable {
             }
           }
         }
-      } catch (RefusedException permanent) {
+      } catch (RequestRefusedException permanent) {
         throw permanent;
       } catch (IOException broken) {
         failure = broken;
@@ -366,10 +367,11 @@ public final class S3Client implements AutoCloseable {
     return true;
   }
 
-  private RefusedException refused(String method, String target, int status, String document) {
+  private RequestRefusedException refused(
+      String method, String target, int status, String document) {
     var code = CODE.matcher(document).results().map(MatchResult::group).findFirst();
     var message = MESSAGE.matcher(document).results().map(MatchResult::group).findFirst();
-    return new RefusedException(
+    return new RequestRefusedException(
         this,
         status,
         "%s responded to %s %s with status %d%s%s"

@@ -364,7 +364,8 @@ public final class ClientMemory {
     }
 
     /**
-     * Returns the slowest connections that together free enough memory. Those of clients that hold less than this client are spared.
+     * Returns the slowest connections that together free enough memory. Those of clients that hold
+     * less than this client are spared.
      */
     private List<Reservation> slowest(long bytes) {
       var budget = client.budget;

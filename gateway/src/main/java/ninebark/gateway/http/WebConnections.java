@@ -144,7 +144,7 @@ public final class WebConnections implements AutoCloseable {
         var _ = connection.handshake.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (ExecutionException failure) {
-      throw new IOException("TLS failed: " + failure.getCause().getMessage(), failure);
+      throw new IOException("TLS failed: " + Failures.describe(failure.getCause()), failure);
     } catch (TimeoutException late) {
       throw new IOException("no handshake within " + seconds(timeout), late);
     } finally {

@@ -26,7 +26,7 @@ public final class BucketLogs {
   private static final int BATCH_BYTES = 1 << 20;
 
   private final IntConsumer onLoss;
-  private final RefusedDeliveries report;
+  private final DeliveryProblems report;
   private final Map<Key, Collected> collected = new HashMap<>();
   private final FairShares memory = new FairShares(MAX_BYTES_PER_ACCOUNT);
 
@@ -59,7 +59,7 @@ public final class BucketLogs {
    * @param onLoss gets the number of lost lines
    * @param report gets the buckets whose lines are dropped
    */
-  public BucketLogs(IntConsumer onLoss, RefusedDeliveries report) {
+  public BucketLogs(IntConsumer onLoss, DeliveryProblems report) {
     this.report = report;
     this.onLoss = onLoss;
   }

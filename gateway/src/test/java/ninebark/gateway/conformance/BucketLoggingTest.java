@@ -198,10 +198,10 @@ class BucketLoggingTest {
     Waiting.await(
         () -> {
           root.get("/watched/unlogged");
-          return store.refusedDeliveries().stream().anyMatch(each -> each.contains("watched"));
+          return store.deliveryProblems().stream().anyMatch(each -> each.contains("watched"));
         });
     Waiting.await(() -> store.count("ninebark.s3.bucketlogs.lost") > lostBefore);
-    assertThat(store.refusedDeliveries())
+    assertThat(store.deliveryProblems())
         .filteredOn(each -> each.contains("watched"))
         .containsExactly(
             "the access log of bucket watched cannot be stored in bucket logs: Access Denied");
@@ -232,7 +232,7 @@ class BucketLoggingTest {
         () -> {
           root.get("/private/secret");
           assertThat(other.get("/taken?list-type=2").xml().all("Contents")).isEmpty();
-          return store.refusedDeliveries().stream()
+          return store.deliveryProblems().stream()
               .anyMatch(each -> each.contains("another account"));
         });
     assertThat(root.put("/private?logging", "<BucketLoggingStatus/>").status()).isEqualTo(200);

@@ -18,8 +18,8 @@ import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
-import ninebark.gateway.s3.targets.SharedSettings;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
@@ -86,7 +86,7 @@ class BucketReplicationTest {
   }
 
   @Test
-  void a_bucket_with_versioning_is_copied_to_a_declared_target() {
+  void a_bucket_with_versioning_is_replicated_to_a_declared_target() {
     assertThat(http.put(TARGET, rules(arn, "")).outcome()).isEqualTo("400 InvalidRequest");
     http.put(BUCKET + "?versioning", ENABLED);
     assertThat(http.put(TARGET, rules("arn:aws:s3:::elsewhere", "")).outcome())
@@ -147,7 +147,7 @@ class BucketReplicationTest {
     S3Operation.GET_BUCKET_REPLICATION_RESYNC,
     S3Operation.PUT_BUCKET_REPLICATION_RESYNC
   })
-  void clients_of_minio_see_what_waits_and_start_a_comparison() {
+  void clients_of_minio_see_what_waits_and_start_a_resync() {
     http.put(BUCKET + "?versioning", ENABLED);
     var start = BUCKET + "?replication-reset&reset-id=r&arn=";
     assertThat(http.put(start + arn, "").outcome())
@@ -185,7 +185,7 @@ class BucketReplicationTest {
   }
 
   @Test
-  void a_copy_does_not_replace_a_locked_version_without_an_id() {
+  void a_replica_does_not_replace_a_locked_version_without_an_id() {
     http.put(BUCKET + "/key", "locked");
     http.put(BUCKET + "?versioning", ENABLED);
     try (var s3 = store.sdk()) {
@@ -214,7 +214,7 @@ class BucketReplicationTest {
   }
 
   @Test
-  void a_copy_that_began_before_the_feed_is_known_as_one_of_another_site() throws IOException {
+  void a_replica_that_began_before_the_feed_is_known_as_one_of_another_site() throws IOException {
     http.put(BUCKET + "?versioning", ENABLED);
 
     var response =
@@ -252,7 +252,7 @@ class BucketReplicationTest {
 
   @Test
   void the_later_change_of_a_setting_wins_at_both_sites() throws Exception {
-    var settings = new SharedSettings(store.index, store.destinations());
+    var settings = new ReplicatedSettings(store.index, store.destinations());
     http.put("/here", "");
     http.put("/there", "");
     http.put("/here?tagging", tags("first"));
@@ -260,7 +260,7 @@ class BucketReplicationTest {
     http.put("/there?tagging", tags("second"));
     http.delete("/here?publicAccessBlock");
 
-    var all = SharedSettings.of(store.index, bucket("here")).allOrNothing();
+    var all = ReplicatedSettings.of(store.index, bucket("here")).allOrNothing();
     assertThat(settings.merge(bucket("there"), all).later()).containsExactly("tagging");
     assertThat(http.get("/there?publicAccessBlock").status()).isEqualTo(200);
     assertThat(copy(settings, "here", "there").later()).containsExactly("tagging");
@@ -284,11 +284,13 @@ class BucketReplicationTest {
         new Command.PutDocument(bucket("here").id(), DocumentName.MFA_DELETE, MfaDelete.DOCUMENT));
     var before = bucket("here").documents();
     var setting =
-        new SharedSettings.Setting(
+        new ReplicatedSettings.Setting(
             Instant.parse("2126-12-24T18:30:00Z"), Optional.ofNullable(text));
-    var sent = new SharedSettings.Settings(TestStore.ROOT.value(), Map.of(kind, setting), false);
+    var sent =
+        new ReplicatedSettings.Settings(TestStore.ROOT.value(), Map.of(kind, setting), false);
 
-    var merged = new SharedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
+    var merged =
+        new ReplicatedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
 
     assertThat(merged.refused()).containsOnlyKeys(kind);
     assertThat(bucket("here").documents())
@@ -296,9 +298,9 @@ class BucketReplicationTest {
         .containsExactlyInAnyOrderElementsOf(before);
   }
 
-  private SharedSettings.Merged copy(SharedSettings settings, String from, String to)
+  private ReplicatedSettings.Merged copy(ReplicatedSettings settings, String from, String to)
       throws IOException {
-    return settings.merge(bucket(to), SharedSettings.of(store.index, bucket(from)));
+    return settings.merge(bucket(to), ReplicatedSettings.of(store.index, bucket(from)));
   }
 
   private Bucket bucket(String name) throws IOException {
@@ -311,7 +313,8 @@ class BucketReplicationTest {
   }
 
   @Test
-  void notifications_are_copied_only_if_the_other_site_has_their_destination() throws IOException {
+  void notifications_are_replicated_only_if_the_other_site_has_their_destination()
+      throws IOException {
     var rules =
         """
         <NotificationConfiguration><QueueConfiguration><Id>a</Id>\
@@ -321,15 +324,16 @@ class BucketReplicationTest {
     http.put("/here", "");
     var changed = Instant.parse("2126-12-24T18:30:00Z");
     var sent =
-        new SharedSettings.Settings(
+        new ReplicatedSettings.Settings(
             TestStore.ROOT.value(),
             Map.of(
                 "notification",
-                new SharedSettings.Setting(changed, Optional.of(rules)),
+                new ReplicatedSettings.Setting(changed, Optional.of(rules)),
                 "cors",
-                new SharedSettings.Setting(changed, Optional.of("<CORSConfiguration/>"))),
+                new ReplicatedSettings.Setting(changed, Optional.of("<CORSConfiguration/>"))),
             false);
-    var merged = new SharedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
+    var merged =
+        new ReplicatedSettings(store.index, store.destinations()).merge(bucket("here"), sent);
     assertThat(merged.refused().get("notification")).contains("other:webhook");
     assertThat(bucket("here").documents()).contains(DocumentName.of("cors"));
   }

@@ -271,7 +271,7 @@ class CopyObjectTest {
   }
 
   /**
-   * E is the ETag of the source and X another one. P is a time before its last modification, F one
+   * E is the ETag of the source and X another ETag. P is a time before its last modification, F one
    * in the future, which If-Modified-Since ignores, and M its own.
    */
   @ParameterizedTest

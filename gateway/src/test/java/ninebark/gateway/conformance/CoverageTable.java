@@ -28,7 +28,7 @@ import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.record.BucketLogs;
-import ninebark.gateway.record.RefusedDeliveries;
+import ninebark.gateway.record.DeliveryProblems;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
@@ -75,7 +75,7 @@ final class CoverageTable {
                 () -> new UploadId("0".repeat(32)),
                 DayLength.ONE_DAY,
                 (bucket, version) -> {},
-                new BucketLogs(_ -> {}, new RefusedDeliveries(InstantSource.system())),
+                new BucketLogs(_ -> {}, new DeliveryProblems(InstantSource.system())),
                 new Destinations(Map.of(), unused(StoredDestinations.class)),
                 new ChangeWatches(index, unused(AccessKeys.class)),
                 new ReplicationTargets(index, new SecretBox(new byte[32]), arn -> arn),

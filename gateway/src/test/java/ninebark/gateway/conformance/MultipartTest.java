@@ -472,7 +472,7 @@ class MultipartTest {
   }
 
   @Test
-  void a_repeated_completion_returns_the_first_response() {
+  void a_retried_completion_returns_the_first_response() {
     var upload = create("/parts/repeat", "x-amz-checksum-algorithm: CRC32");
     var etag = etag("/parts/repeat", upload, 1, REST);
     var lines = List.of(line(1, etag, "<ChecksumCRC32>" + crc32(REST) + "</ChecksumCRC32>"));

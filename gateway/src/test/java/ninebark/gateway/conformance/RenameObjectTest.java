@@ -140,8 +140,8 @@ class RenameObjectTest {
   }
 
   /**
-   * E is the object's ETag and X another ETag. P is a time before its last modification, F one after
-   * it.
+   * E is the object's ETag and X another ETag. P is a time before its last modification, F one
+   * after it.
    */
   @ParameterizedTest
   @CsvSource({

@@ -249,7 +249,8 @@ class HttpServerTest {
     request(client, "Connection: close");
     assertThat(head(client)).contains("connection: close");
     responded.await();
-    // One clock closes all connections whose time is over. So the timeout has also passed for this connection when a later connection, which was read to its end, is closed.
+    // One clock closes all connections whose time is over. So the timeout has also passed for this
+    // connection when a later connection, which was read to its end, is closed.
     for (int i = 0; i < 2; i++) {
       var later = connect();
       request(later, "Connection: close");

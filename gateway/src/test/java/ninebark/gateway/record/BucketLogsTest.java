@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class BucketLogsTest {
   private final AtomicInteger lost = new AtomicInteger();
-  private final RefusedDeliveries report = new RefusedDeliveries(InstantSource.system());
+  private final DeliveryProblems report = new DeliveryProblems(InstantSource.system());
   private final BucketLogs logs = new BucketLogs(lost::addAndGet, report);
 
   private static Bucket bucket(String account, int number) {

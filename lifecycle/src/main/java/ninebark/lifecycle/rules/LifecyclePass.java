@@ -28,7 +28,8 @@ import ninebark.metadata.lifecycle.LifecycleEvaluator;
 
 /**
  * One pass over a bucket that executes all due lifecycle actions. Progress is saved in the index
- * after each page, so that another process can continue after a crash. An action that is then retried is refused by the index. Threads: one.
+ * after each page, so that another process can continue after a crash. An action that is then
+ * retried is refused by the index. Threads: one.
  */
 final class LifecyclePass {
   private final Index index;

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * Re-encodes versions whose encoding does not match their storage class: those older than a day by
  * itself, once a day, and those of a class when an operator starts it. It examines all buckets page
  * by page and saves its progress in the index, so that it continues after a crash or in another
- * process. Versions with the right encoding are not rewritten, so a retry is cheap. It shares
- * the rate limit of lifecycle transitions.
+ * process. Versions with the right encoding are not rewritten, so a retry is cheap. It shares the
+ * rate limit of lifecycle transitions.
  *
  * <p>Threads: one of its own, started by {@link #start}. {@link #runOnce} may also be called
  * directly, by one thread at a time; the other methods by any thread.

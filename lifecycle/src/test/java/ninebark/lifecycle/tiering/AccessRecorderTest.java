@@ -132,7 +132,7 @@ class AccessRecorderTest {
   }
 
   @Test
-  void failed_writes_are_repeated_and_the_number_of_collected_reads_is_limited() throws Exception {
+  void failed_writes_are_retried_and_the_number_of_collected_reads_is_limited() throws Exception {
     var journal = gateway();
     for (int key = 0; key < 2 * MAX_ACCESSES; key++) {
       put("key" + key, AccessTier.STORAGE_CLASS, 500_000);

@@ -134,7 +134,8 @@ public final class LifecycleEvaluator {
   }
 
   /**
-   * Returns the key prefixes that all rules about versions cover, in the order of keys. No returned prefix begins with another returned prefix.
+   * Returns the key prefixes that all rules about versions cover, in the order of keys. No returned
+   * prefix begins with another returned prefix.
    */
   public List<String> versionPrefixes() {
     return tiering.isPresent()

@@ -60,7 +60,8 @@ import org.slf4j.event.Level;
  *
  * <p>While no other device has a mirror, a disk on the replica's own device has one. Its entries
  * are written before they are applied, but synced only once a second. It gives way if space is
- * short. If there are several disks on that device, the mirror and the replica are on different disks: an operator may bring back the folder of one disk from an older state.
+ * short. If there are several disks on that device, the mirror and the replica are on different
+ * disks: an operator may bring back the folder of one disk from an older state.
  *
  * <p>Threads: Ratis adds entries, one at a time; one of its own maintains the mirrors. Invariant:
  * every mirror of the newest set has all applied entries.
@@ -770,7 +771,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
             });
   }
 
-  /** Stores the newest set on disks that were slow, or that share their device with another disk. */
+  /**
+   * Stores the newest set on disks that were slow, or that share their device with another disk.
+   */
   private void storeSetEverywhere() {
     if (!abandoned && !set.equals(MirrorSet.NONE)) {
       disks.get().stream()

@@ -313,8 +313,8 @@ public record IndexRecovery(
   }
 
   /**
-   * Adds the other partitions to the root partition, because the new index has a single replica and one
-   * partition. It can be split again.
+   * Adds the other partitions to the root partition, because the new index has a single replica and
+   * one partition. It can be split again.
    */
   private Restored mergePartitions(
       Snapshot first,
@@ -429,7 +429,7 @@ public record IndexRecovery(
               stripe ->
                   stripe.owner().bucket() != SnapshotNames.OWNER_BUCKET
                       && !known.contains(stripe.extent().stripe()));
-      repeatIdentityChanges(index, inventory, new SnapshotReader(stripes));
+      replayIdentityChanges(index, inventory, new SnapshotReader(stripes));
       var replay = CommandReplay.begin(index, map, stripes, clock::set);
       // Renames that were not finished keep their sources, which later writes may have replaced.
       for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
@@ -455,7 +455,7 @@ public record IndexRecovery(
   }
 
   /** Restores the identities and encryption keys that are newer than the snapshot. */
-  private void repeatIdentityChanges(
+  private void replayIdentityChanges(
       RaftIndex index, ShardInventory inventory, SnapshotReader reader) throws IOException {
     var copies =
         ContentAssembler.find(inventory.stripes(), stripe -> IdentityCopies.isCopy(stripe.owner()))
@@ -465,7 +465,7 @@ public record IndexRecovery(
             .toList();
     int count = 0;
     for (var copy : copies) {
-      if (IdentityCopies.repeat(index, reader, copy.key(), copy.extents())) {
+      if (IdentityCopies.replay(index, reader, copy.key(), copy.extents())) {
         count++;
       }
     }

@@ -128,7 +128,8 @@ final class DeferredChanges implements Rows {
   }
 
   /**
-   * Reads the stored rows together with the deferred changes. Retries if the stored rows may have got newer changes meanwhile, which the deferred ones would hide in part.
+   * Reads the stored rows together with the deferred changes. Retries if the stored rows may have
+   * got newer changes meanwhile, which the deferred ones would hide in part.
    *
    * @param discard releases a result that is not used
    */

@@ -51,11 +51,12 @@ public final class IdentityCopies {
   }
 
   /**
-   * Replays a change in an index that was restored from a snapshot. Changes must be replayed in the order of their keys.
+   * Replays a change in an index that was restored from a snapshot. Changes must be replayed in the
+   * order of their keys.
    *
    * @return false if the snapshot contains the change
    */
-  public static boolean repeat(Index index, SnapshotReader reader, String key, List<Extent> extents)
+  public static boolean replay(Index index, SnapshotReader reader, String key, List<Extent> extents)
       throws IOException {
     var bytes = new ByteArrayOutputStream();
     long length = extents.stream().mapToLong(Extent::length).sum();

@@ -205,7 +205,8 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       }
     } else if ((now - dueNanos.get(0L) >= 0 || (isRequested && now - earliestNanos >= 0))
         && source.isLeader()) {
-      // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a new leader does not wait for its own interval, and a failure is retried soon.
+      // Garbage is erased in the belief that the newest snapshot is at most one interval old. So a
+      // new leader does not wait for its own interval, and a failure is retried soon.
       boolean isFirst = newest.isEmpty();
       isRequested = false;
       try {

@@ -26,7 +26,8 @@ record BucketUse(long objects, long bytes, long noncurrent, long uploads, long p
   }
 
   /**
-   * Returns what this partition contributes to the sum of all. Until a split partition is trimmed, its counter contains objects that the new partition counts too. A contribution may be negative.
+   * Returns what this partition contributes to the sum of all. Until a split partition is trimmed,
+   * its counter contains objects that the new partition counts too. A contribution may be negative.
    */
   static BucketUse contribution(Rows rows, BucketId bucket) {
     return of(rows, bucket).plus(difference(rows, bucket));

@@ -503,8 +503,8 @@ final class ChangeRows {
   }
 
   /**
-   * Adds the feed of a bucket in another partition to this partition's feed. Their changes so far are removed,
-   * so a consumer that has not received all of them sees a gap of as many.
+   * Adds the feed of a bucket in another partition to this partition's feed. Their changes so far
+   * are removed, so a consumer that has not received all of them sees a gap of as many.
    *
    * @param limit the most rows to remove; repeated until none is left
    * @return true if none is left
@@ -527,7 +527,8 @@ final class ChangeRows {
     var known = consumers(rows, bucket);
     long last = Math.max(here.last(), there.last());
     var positions = new HashMap<String, Long>();
-    // The settings are those of this partition, and the other partition's copy may be older or newer.
+    // The settings are those of this partition, and the other partition's copy may be older or
+    // newer.
     var row = known.orElse(added);
     for (var name : row.positions().keySet()) {
       long own = known.isEmpty() ? here.last() : row.positions().get(name);
@@ -553,7 +554,8 @@ final class ChangeRows {
   }
 
   /**
-   * Lets the changes of a bucket continue after those of a partition that was merged away and had no receivers any more.
+   * Lets the changes of a bucket continue after those of a partition that was merged away and had
+   * no receivers any more.
    */
   static void take(Batch batch, Rows ended, BucketId bucket) {
     var rows = batch.rows();

@@ -36,9 +36,10 @@ final class GarbageQueue {
   private static final int MAX_EXTENTS = 100_000;
 
   /**
-   * Bit of a stripe's count: another partition may reference the stripe too. Reference counting cannot free such a stripe. The consistency check erases it when no partition references it.
+   * Bit of a stripe's count: another partition may reference the stripe too. Reference counting
+   * cannot free such a stripe. The consistency check erases it when no partition references it.
    */
-  private static final long ELSEWHERE = 1L << 62;
+  private static final long CROSS_PARTITION = 1L << 62;
 
   private GarbageQueue() {}
 
@@ -55,7 +56,7 @@ final class GarbageQueue {
   private static void count(Batch batch, Extent extent, int change) {
     var key = RowKeys.stripe(extent.stripe());
     long count = references(batch.rows(), key) + change;
-    if ((count & ~ELSEWHERE) > 0) {
+    if ((count & ~CROSS_PARTITION) > 0) {
       batch.rows().put(Family.STRIPES, key, NumbersRow.encode(key, count));
     } else {
       batch.rows().delete(Family.STRIPES, key);
@@ -76,7 +77,7 @@ final class GarbageQueue {
       var key = RowKeys.stripe(extent.stripe());
       long count = references(batch.rows(), key);
       if (count > 0) {
-        batch.rows().put(Family.STRIPES, key, NumbersRow.encode(key, count | ELSEWHERE));
+        batch.rows().put(Family.STRIPES, key, NumbersRow.encode(key, count | CROSS_PARTITION));
       }
     }
   }
@@ -98,7 +99,8 @@ final class GarbageQueue {
   }
 
   /**
-   * Returns true if more than one row may reference the stripe. After a split, the row may belong to the other partition until this partition is trimmed.
+   * Returns true if more than one row may reference the stripe. After a split, the row may belong
+   * to the other partition until this partition is trimmed.
    */
   static boolean isShared(Rows rows, StripeId stripe) {
     long count = references(rows, RowKeys.stripe(stripe));
@@ -261,12 +263,17 @@ final class GarbageQueue {
     }
   }
 
-  /** Notes the stripes that further partitions may reference, when this partition has absorbed the next. */
+  /**
+   * Notes the stripes that further partitions may reference, when this partition has absorbed the
+   * next.
+   */
   static void takeMarks(Batch batch, Rows added) {
     for (var row : added.all(Family.STRIPES, new byte[0])) {
       long here = references(batch.rows(), row.key());
-      if (here > 0 && (references(added, row.key()) & ELSEWHERE) != 0) {
-        batch.rows().put(Family.STRIPES, row.key(), NumbersRow.encode(row.key(), here | ELSEWHERE));
+      if (here > 0 && (references(added, row.key()) & CROSS_PARTITION) != 0) {
+        batch
+            .rows()
+            .put(Family.STRIPES, row.key(), NumbersRow.encode(row.key(), here | CROSS_PARTITION));
       }
     }
   }

@@ -70,7 +70,8 @@ public final class IndexStateMachine {
   public record Failure(String step, RuntimeException cause) {}
 
   /**
-   * @throws RuntimeException only if rows cannot be read or are damaged. Other replicas may have no such fault, so this replica must stop.
+   * @throws RuntimeException only if rows cannot be read or are damaged. Other replicas may have no
+   *     such fault, so this replica must stop.
    */
   public static Outcome evaluate(Entry entry, Rows before) {
     return new IndexStateMachine(entry, before).evaluate(before);

@@ -903,7 +903,8 @@ final class KeyspaceState {
   }
 
   /**
-   * Returns the first content id from this id on that has no parts, because parts of two objects must never mix.
+   * Returns the first content id from this id on that has no parts, because parts of two objects
+   * must never mix.
    */
   static long unusedContentId(Draft rows, long requested) {
     long content = requested;

@@ -16,7 +16,8 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 
 /**
- * Evaluates queries on one of several partitions. Its rows may still contain keys that belong to another partition; scans leave them out.
+ * Evaluates queries on one of several partitions. Its rows may still contain keys that belong to
+ * another partition; scans leave them out.
  */
 public final class OwnRows implements Rows {
   private final Rows rows;

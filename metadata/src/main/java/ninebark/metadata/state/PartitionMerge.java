@@ -26,7 +26,8 @@ import ninebark.metadata.rows.UploadRow;
 import ninebark.metadata.state.GarbageQueue.PartsHead;
 
 /**
- * Lets a partition absorb the next partition, which is the reverse of {@link PartitionTrim}. Threads: one.
+ * Lets a partition absorb the next partition, which is the reverse of {@link PartitionTrim}.
+ * Threads: one.
  */
 public final class PartitionMerge {
   /** Rows between two writes, so that the changes fit in memory. */
@@ -62,8 +63,8 @@ public final class PartitionMerge {
    * Merges the next partition while nothing uses either of them. The one behind it becomes the
    * next, and can be merged too.
    *
-   * <p>Both may be of different times, as snapshots are. Only buckets that the root partition has are
-   * taken. Garbage is taken too, so that a recovery does not take its stripes for new writes.
+   * <p>Both may be of different times, as snapshots are. Only buckets that the root partition has
+   * are taken. Garbage is taken too, so that a recovery does not take its stripes for new writes.
    *
    * @param rows those that grow
    * @param writer changes these rows

@@ -237,8 +237,8 @@ public final class PartitionState {
   }
 
   /**
-   * Turns a copy of the rows, taken when a partition was split, into those of the new partition.
-   * It is idempotent, so it can be retried after a crash.
+   * Turns a copy of the rows, taken when a partition was split, into those of the new partition. It
+   * is idempotent, so it can be retried after a crash.
    */
   public static void begin(Draft copy) {
     var split = copy.get(Family.SYSTEM, RowKeys.SPLIT);

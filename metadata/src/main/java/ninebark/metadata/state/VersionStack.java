@@ -93,10 +93,12 @@ final class VersionStack {
   }
 
   /**
-   * Returns true if a version of another store can be added. A replica can unless it is here already; it is ordered by its time, so the last writer wins. All others are added as the newest one. The newest version must not be newer, because
-   * it was written here, or was imported before. In a bucket with an origin, every change here is
-   * newer, whatever the clocks of both stores say. In a replicated bucket, a null version
-   * replaces the one before it, also if the other store's clock went back.
+   * Returns true if a version of another store can be added. A replica can unless it is here
+   * already; it is ordered by its time, so the last writer wins. All others are added as the newest
+   * one. The newest version must not be newer, because it was written here, or was imported before.
+   * In a bucket with an origin, every change here is newer, whatever the clocks of both stores say.
+   * In a replicated bucket, a null version replaces the one before it, also if the other store's
+   * clock went back.
    */
   boolean accepts(ImportedVersion imported) {
     if (imported.id().equals(VersionId.NULL) && isNullVersionProtected()) {

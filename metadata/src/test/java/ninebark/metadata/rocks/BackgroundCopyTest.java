@@ -175,7 +175,7 @@ class BackgroundCopyTest {
 
   /** The deferred changes would hide a part of the newer ones. */
   @Test
-  void a_read_is_repeated_if_the_copy_has_ended_meanwhile() throws Exception {
+  void a_read_is_retried_if_the_copy_has_ended_meanwhile() throws Exception {
     var changes = new DeferredChanges(store.live());
     var stored = changes.during(mayCopy::join, _ -> {});
     var discarded = new ArrayList<Boolean>();

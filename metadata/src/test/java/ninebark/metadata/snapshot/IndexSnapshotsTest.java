@@ -233,7 +233,7 @@ class IndexSnapshotsTest {
               .orElseThrow()
               .content();
       var extents = ((Content.Striped) content).extents();
-      assertThat(IdentityCopies.repeat(restored, reader, names.get(at), extents))
+      assertThat(IdentityCopies.replay(restored, reader, names.get(at), extents))
           .isEqualTo(at == 1);
     }
     assertThat(restored.query(new Query.ListIdentityChanges(0, 10)).changes())

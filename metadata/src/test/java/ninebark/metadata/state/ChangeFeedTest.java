@@ -233,7 +233,7 @@ class ChangeFeedTest {
   }
 
   @Test
-  void a_comparison_that_was_requested_is_not_cancelled_by_changes_that_were_being_sent() {
+  void a_resync_that_was_requested_is_not_cancelled_by_changes_that_were_being_sent() {
     var bucket = bucket(Versioning.ENABLED);
     var names = Set.of(ChangeFeed.REPLICATION + "other");
     var received = Map.of(names.iterator().next(), 1L);

@@ -580,7 +580,7 @@ class HistoryTest {
           .changes()
           .forEach(
               (family, key, value) -> {
-                throw new AssertionError(name + ": a retried entry changes  " + family);
+                throw new AssertionError(name + ": a retried entry changes " + family);
               });
     }
 

@@ -195,7 +195,9 @@ class HostileCommandsTest {
     return failed;
   }
 
-  /** A build that applies what another build fails to apply would diverge from it in one cluster. */
+  /**
+   * A build that applies what another build fails to apply would diverge from it in one cluster.
+   */
   @Test
   void the_same_commands_fail_as_in_earlier_builds() throws IOException {
     if ("write".equals(System.getProperty("ninebark.golden"))) {

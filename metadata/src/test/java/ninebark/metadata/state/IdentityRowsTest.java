@@ -28,7 +28,7 @@ class IdentityRowsTest {
   }
 
   @Test
-  void a_change_is_refused_if_another_one_came_first() throws IOException {
+  void a_change_is_refused_if_another_change_came_first() throws IOException {
     assertThat(epoch()).isZero();
 
     assertThat(change(0, Map.of("ann", Optional.of("first"))))

@@ -146,7 +146,7 @@ class IndexStateMachineTest {
   }
 
   @Test
-  void a_repeated_batch_changes_nothing_and_gets_the_first_replies() {
+  void a_retried_batch_changes_nothing_and_gets_the_first_replies() {
     var bucket = bucket("bucket");
     var batch = new Envelope(SUBMITTER, 10, 0, now);
     var first = (Outcome.Evaluated) evaluate(batch, put(bucket, stripes(1)));
@@ -303,7 +303,7 @@ class IndexStateMachineTest {
   }
 
   @Test
-  void a_repeated_complete_gets_the_first_reply_while_that_is_kept() {
+  void a_retried_complete_gets_the_first_reply_while_that_is_kept() {
     var bucket = bucket("bucket");
     var upload = upload(bucket, 1);
     part(bucket, upload, 1, PART);

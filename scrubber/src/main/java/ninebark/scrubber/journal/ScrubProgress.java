@@ -104,8 +104,8 @@ public record ScrubProgress(
   }
 
   /**
-   * Begins a new pass before the current pass has ended. After a first pass the beginning stays, because
-   * the remaining bytes have waited since then.
+   * Begins a new pass before the current pass has ended. After a first pass the beginning stays,
+   * because the remaining bytes have waited since then.
    */
   public ScrubProgress restart(Instant now) {
     return new ScrubProgress(

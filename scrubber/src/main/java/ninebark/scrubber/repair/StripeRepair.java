@@ -34,7 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Repairs the lost shards of one stripe: reads k others, decodes, verifies and writes.
  *
- * <p>The shape of the stripe is read from the label of any shard. Verification needs no further shard: the k shards also determine a further shard, which is compared with the checksums that its disk stores. If these match, every set of k shards that includes it gives the same result. So a
+ * <p>The shape of the stripe is read from the label of any shard. Verification needs no further
+ * shard: the k shards also determine a further shard, which is compared with the checksums that its
+ * disk stores. If these match, every set of k shards that includes it gives the same result. So a
  * repair reads no more than k times what it writes. A shard that was reported damaged is read once
  * more in addition, because it may have been repaired since.
  *

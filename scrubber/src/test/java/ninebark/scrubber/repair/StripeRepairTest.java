@@ -58,7 +58,7 @@ class StripeRepairTest {
   }
 
   @Test
-  void up_to_m_shards_are_repaired_and_verified_if_another_one_is_left() throws Exception {
+  void up_to_m_shards_are_repaired_and_verified_if_a_further_shard_is_left() throws Exception {
     for (int first = 0; first < SCHEME.n(); first++) {
       for (int second = first; second < SCHEME.n(); second++) {
         var stripe = write();
@@ -322,7 +322,7 @@ class StripeRepairTest {
   }
 
   @Test
-  void a_kill_at_any_step_does_no_harm_and_the_next_attempt_repairs() throws Exception {
+  void a_kill_at_any_step_loses_nothing_and_the_next_attempt_repairs() throws Exception {
     for (int lost = 1; lost <= 2; lost++) {
       for (int step = 1; ; step++) {
         var stripe = write();
@@ -362,7 +362,7 @@ class StripeRepairTest {
   }
 
   @Test
-  void a_failure_of_any_step_is_reported_and_does_no_harm() throws Exception {
+  void a_failure_of_any_step_is_reported_and_loses_nothing() throws Exception {
     for (int step = 1; step < 16; step++) {
       var stripe = write();
       lose(stripe, 3);

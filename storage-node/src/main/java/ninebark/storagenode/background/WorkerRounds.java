@@ -2,7 +2,6 @@ package ninebark.storagenode.background;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import ninebark.storagenode.Failures;
@@ -47,8 +46,7 @@ public final class WorkerRounds implements Worker {
       return true;
     } catch (IOException failure) {
       if (!isClosing.getAsBoolean()) {
-        var reason =
-            Failures.describe(failure);
+        var reason = Failures.describe(failure);
         record(reason);
         LOG.warn("{}: failed, and is retried: {}", name, reason);
       }

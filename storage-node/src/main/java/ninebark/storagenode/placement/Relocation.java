@@ -356,7 +356,8 @@ public final class Relocation {
         continue;
       }
       var load = loads.computeIfAbsent(group.scheme(), scheme -> loads(map, scheme));
-      // The group must tolerate as much as it does now; otherwise a spread move would undo this move, without end.
+      // The group must tolerate as much as it does now; otherwise a spread move would undo this
+      // move, without end.
       var required = ClusterMapChange.requiredTolerance(List.of(group), map, Set.of());
       for (int shard = 0; shard < group.disks().size(); shard++) {
         var from = group.disks().get(shard);

@@ -204,7 +204,8 @@ public final class LocalDisks implements Disks {
   }
 
   /**
-   * Creates the disks that do not exist yet, and returns the locations of all. Existing disks keep their identity, so an interrupted first start can be retried.
+   * Creates the disks that do not exist yet, and returns the locations of all. Existing disks keep
+   * their identity, so an interrupted first start can be retried.
    */
   public static List<DiskLocation> create(
       Path dataFolder,

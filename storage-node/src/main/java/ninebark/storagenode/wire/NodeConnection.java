@@ -142,7 +142,8 @@ final class NodeConnection implements FrameChannel.Endpoint {
   }
 
   /**
-   * Sends a request without waiting, so that its caller can turn to other nodes if this node is slow.
+   * Sends a request without waiting, so that its caller can turn to other nodes if this node is
+   * slow.
    *
    * @param into in use until {@code onEnd} is called
    * @throws DiskTimeoutException if too many requests or bytes are in flight

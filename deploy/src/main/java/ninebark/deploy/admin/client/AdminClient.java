@@ -48,7 +48,7 @@ public final class AdminClient {
    * Requests a page.
    *
    * @return the body of the response
-   * @throws RefusedException if the server refuses a command in its current state
+   * @throws CommandRefusedException if the server refuses a command in its current state
    * @throws IOException if the server does not respond, or with another status than 200
    */
   public String query(String path, Map<String, String> parameters)
@@ -139,7 +139,7 @@ public final class AdminClient {
     }
     return switch (response.statusCode()) {
       case 200 -> response;
-      case 409 -> throw new RefusedException(response.body().strip());
+      case 409 -> throw new CommandRefusedException(response.body().strip());
       default ->
           throw new IOException(
               "%s (status %d of %s)"

@@ -40,7 +40,7 @@ public final class GatewayClient {
   /**
    * Calls an action of IAM and returns its result.
    *
-   * @throws RefusedException with IAM's message
+   * @throws CallRefusedException with IAM's message
    */
   public XmlElement iam(String action, Map<String, String> parameters)
       throws IOException, InterruptedException {
@@ -52,7 +52,7 @@ public final class GatewayClient {
     var response = post("iam", headers, PercentCoding.encodeForm(all));
     var document = XmlReader.read(response.body());
     if (response.statusCode() != 200) {
-      throw new RefusedException(
+      throw new CallRefusedException(
           document.child("Error").orElse(document).optional("Message"), response.statusCode());
     }
     return document.child(action + "Result").orElse(document);
@@ -61,7 +61,7 @@ public final class GatewayClient {
   /**
    * Calls an action of AWS Organizations and returns its result.
    *
-   * @throws RefusedException with the server's message
+   * @throws CallRefusedException with the server's message
    */
   public JsonNode organizations(String action, Map<String, String> parameters)
       throws IOException, InterruptedException {
@@ -73,7 +73,7 @@ public final class GatewayClient {
     var response = post("organizations", headers, JSON.writeValueAsString(parameters));
     var document = JSON.readTree(response.body());
     if (response.statusCode() != 200) {
-      throw new RefusedException(
+      throw new CallRefusedException(
           document.optional("message").map(JsonNode::asString), response.statusCode());
     }
     return document;
@@ -104,12 +104,12 @@ public final class GatewayClient {
   }
 
   /** The server refused a call. */
-  public static final class RefusedException extends IOException {
+  public static final class CallRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final int status;
 
-    private RefusedException(Optional<String> message, int status) {
+    private CallRefusedException(Optional<String> message, int status) {
       super(message.orElse("no message") + " (status " + status + ")");
       this.status = status;
     }

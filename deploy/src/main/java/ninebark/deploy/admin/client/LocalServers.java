@@ -136,7 +136,8 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
 
   private static boolean isDescription(Path file, int owner) {
     try {
-      // The name of a deleted file has an addition. With the file of another user's server, a process could make root sign requests for that server.
+      // The name of a deleted file has an addition. With the file of another user's server, a
+      // process could make root sign requests for that server.
       return String.valueOf(Files.readSymbolicLink(file).getFileName()).startsWith(LocalServer.FILE)
           && Files.getAttribute(file, USER).equals(owner);
     } catch (IOException closed) {

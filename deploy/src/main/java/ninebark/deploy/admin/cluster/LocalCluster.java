@@ -529,7 +529,9 @@ public final class LocalCluster {
     return command;
   }
 
-  /** Waits until a process is ready. Fails if another process, for which it may wait, has stopped. */
+  /**
+   * Waits until a process is ready. Fails if another process, for which it may wait, has stopped.
+   */
   private static void awaitReady(Member member, List<Member> starting)
       throws IOException, InterruptedException {
     var deadline = Instant.now().plus(START_TIMEOUT);

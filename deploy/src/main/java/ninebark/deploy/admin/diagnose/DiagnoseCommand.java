@@ -51,10 +51,10 @@ public final class DiagnoseCommand implements Callable<Integer> {
     if (Files.exists(file)) {
       throw new FileAlreadyExistsException(file.toString());
     }
-    var parameters = Map.of(DiagnosePages.SECONDS, Integer.toString(seconds));
+    var parameters = Map.of(DiagnoseEndpoints.SECONDS, Integer.toString(seconds));
     var bundle =
         AdminJson.read(
-            server.send(to -> to.query(DiagnosePages.PATH, parameters, TIMEOUT)), Bundle.class);
+            server.send(to -> to.query(DiagnoseEndpoints.PATH, parameters, TIMEOUT)), Bundle.class);
     try (var out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
       bundle.write(out);
     }

@@ -76,21 +76,22 @@ public final class DiskCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     return switch (action) {
       case LIST ->
-          server.print(to -> to.query(DiskPages.LIST, Map.of()), DisksView.class, DisksView::text);
-      case ADD -> command(DiskPages.ADD, Map.of(DiskPages.WHERE, disk.orElse("")));
+          server.print(
+              to -> to.query(DiskEndpoints.LIST, Map.of()), DisksView.class, DisksView::text);
+      case ADD -> command(DiskEndpoints.ADD, Map.of(DiskEndpoints.WHERE, disk.orElse("")));
       case REPLACE -> {
         var replacement = new Replacement(server, disk(), draining.isConfirmed());
         yield keep ? replacement.cancel() : replacement.run();
       }
       case DRAIN -> draining.drain(server, selected());
-      case CANCEL -> command(DiskPages.CANCEL, selected());
-      case REMOVE -> command(DiskPages.REMOVE, selected());
+      case CANCEL -> command(DiskEndpoints.CANCEL, selected());
+      case REMOVE -> command(DiskEndpoints.REMOVE, selected());
       case FAIL -> {
         var parameters = new HashMap<>(selected());
         if (force) {
-          parameters.put(DiskPages.FORCE, "yes");
+          parameters.put(DiskEndpoints.FORCE, "yes");
         }
-        yield command(DiskPages.FAIL, parameters);
+        yield command(DiskEndpoints.FAIL, parameters);
       }
     };
   }
@@ -101,7 +102,7 @@ public final class DiskCommand implements Callable<Integer> {
   }
 
   private Map<String, String> selected() {
-    return Map.of(DiskPages.DISK, disk());
+    return Map.of(DiskEndpoints.DISK, disk());
   }
 
   private String disk() {

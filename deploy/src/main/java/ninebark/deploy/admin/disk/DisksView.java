@@ -34,7 +34,9 @@ record DisksView(
    * @param drained expected end of the drain
    * @param givenUp the time from which on the data of an offline disk is repaired on other disks;
    *     empty if no other disk can take it
-   * @param remainingRedundancy how many more disks may fail after this disk before an object becomes unreadable; negative if some objects need this disk; empty if no placement group uses it
+   * @param remainingRedundancy how many more disks may fail after this disk before an object
+   *     becomes unreadable; negative if some objects need this disk; empty if no placement group
+   *     uses it
    */
   record Disk(
       String disk,

@@ -35,7 +35,7 @@ final class DrainOptions {
 
   int drain(AdminOptions server, Map<String, String> selected)
       throws IOException, InterruptedException {
-    var response = server.send(to -> to.query(DiskPages.FORECAST, selected));
+    var response = server.send(to -> to.query(DiskEndpoints.FORECAST, selected));
     var forecast = AdminJson.read(response, DrainForecast.class);
     if (!server.json()) {
       server.print(forecast.text());
@@ -50,6 +50,6 @@ final class DrainOptions {
       return CommandLine.ExitCode.SOFTWARE;
     }
     return server.print(
-        to -> to.command(DiskPages.DRAIN, selected), DisksView.class, DisksView::text);
+        to -> to.command(DiskEndpoints.DRAIN, selected), DisksView.class, DisksView::text);
   }
 }

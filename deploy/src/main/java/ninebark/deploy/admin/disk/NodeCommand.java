@@ -72,31 +72,32 @@ public final class NodeCommand implements Callable<Integer> {
       throw new CommandLine.ParameterException(
           spec.commandLine(), "HOST:PORT is allowed only with 'node add'");
     }
-    var selected = Map.of(DiskPages.NODE, node);
+    var selected = Map.of(DiskEndpoints.NODE, node);
     return switch (action) {
       case ADD -> {
-        var parameters = new HashMap<>(Map.of(DiskPages.WHERE, node));
-        address.ifPresent(where -> parameters.put(DiskPages.ADDRESS, where));
-        yield command(DiskPages.ADD, parameters, "");
+        var parameters = new HashMap<>(Map.of(DiskEndpoints.WHERE, node));
+        address.ifPresent(where -> parameters.put(DiskEndpoints.ADDRESS, where));
+        yield command(DiskEndpoints.ADD, parameters, "");
       }
       case DRAIN -> draining.drain(server, selected);
-      case CANCEL -> command(DiskPages.CANCEL, selected, "");
+      case CANCEL -> command(DiskEndpoints.CANCEL, selected, "");
       case REMOVE ->
           command(
-              DiskPages.REMOVE,
+              DiskEndpoints.REMOVE,
               selected,
               "\nNode "
                   + node
                   + " is removed. Stop it, and delete it from the configuration of all gateways:\n"
                   + "a gateway that finds it there adds it again at its next start.\n");
-      case FAIL -> command(DiskPages.FAIL, selected, "");
+      case FAIL -> command(DiskEndpoints.FAIL, selected, "");
     };
   }
 
   /** Adds a new node like {@code ninebark node add NODE HOST:PORT}. */
   public static void add(AdminClient gateway, String node, String address)
       throws IOException, InterruptedException {
-    gateway.command(DiskPages.ADD, Map.of(DiskPages.WHERE, node, DiskPages.ADDRESS, address));
+    gateway.command(
+        DiskEndpoints.ADD, Map.of(DiskEndpoints.WHERE, node, DiskEndpoints.ADDRESS, address));
   }
 
   private int command(String page, Map<String, String> parameters, String note)

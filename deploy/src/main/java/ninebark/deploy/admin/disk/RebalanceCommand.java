@@ -42,9 +42,9 @@ public final class RebalanceCommand implements Callable<Integer> {
     return server.print(
         to ->
             switch (action) {
-              case STATUS -> to.query(DiskPages.LIST, Map.of());
-              case START -> to.command(DiskPages.START_REBALANCING, Map.of());
-              case STOP -> to.command(DiskPages.STOP_REBALANCING, Map.of());
+              case STATUS -> to.query(DiskEndpoints.LIST, Map.of());
+              case START -> to.command(DiskEndpoints.START_REBALANCING, Map.of());
+              case STOP -> to.command(DiskEndpoints.STOP_REBALANCING, Map.of());
             },
         DisksView.class,
         DisksView::progress);

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.client.AdminOptions;
-import ninebark.deploy.admin.client.RefusedException;
+import ninebark.deploy.admin.client.CommandRefusedException;
 import ninebark.deploy.admin.status.Finding;
-import ninebark.deploy.admin.status.StatusPages;
+import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.status.StatusView;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.storagenode.DiskFault;
@@ -109,7 +109,7 @@ final class Replacement {
       print("Disk " + shortId(disk) + " is not being replaced.");
       return CommandLine.ExitCode.SOFTWARE;
     }
-    server.send(to -> to.command(DiskPages.KEEP, Map.of(DiskPages.DISK, name)));
+    server.send(to -> to.command(DiskEndpoints.KEEP, Map.of(DiskEndpoints.DISK, name)));
     print(
         "The replacement of disk %s is cancelled. Its old drive is used as soon as it is at %s."
             .formatted(shortId(disk), disk.drive().folder()));
@@ -130,7 +130,7 @@ final class Replacement {
   }
 
   private StatusView status() throws IOException, InterruptedException {
-    return server.fetch(to -> to.query(StatusPages.STATUS, Map.of()), StatusView.class);
+    return server.fetch(to -> to.query(StatusEndpoints.STATUS, Map.of()), StatusView.class);
   }
 
   private StatusView.Disk disk(StatusView status) throws IOException {
@@ -150,9 +150,9 @@ final class Replacement {
   private void release() throws IOException, InterruptedException {
     while (true) {
       try {
-        server.send(to -> to.command(DiskPages.REPLACE, Map.of(DiskPages.DISK, name)));
+        server.send(to -> to.command(DiskEndpoints.REPLACE, Map.of(DiskEndpoints.DISK, name)));
         return;
-      } catch (RefusedException notYet) {
+      } catch (CommandRefusedException notYet) {
         printProgress("Waiting: " + notYet.getMessage());
         Thread.sleep(POLL_INTERVAL);
       }
@@ -193,7 +193,7 @@ final class Replacement {
         return CommandLine.ExitCode.OK;
       }
       if (isRestored && System.nanoTime() - restoredNanos > RECOVERY_TIMEOUT.toNanos()) {
-        print("Do not replace another disk yet:  " + status.headline() + ".");
+        print("Do not replace another disk yet: " + status.headline() + ".");
         return CommandLine.ExitCode.OK;
       }
       printProgress(

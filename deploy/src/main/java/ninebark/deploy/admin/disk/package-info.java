@@ -1,2 +1,2 @@
-/** Adding, replacing, draining and removing disks: the admin pages and the commands. */
+/** Adding, replacing, draining and removing disks: the admin endpoints and the commands. */
 package ninebark.deploy.admin.disk;

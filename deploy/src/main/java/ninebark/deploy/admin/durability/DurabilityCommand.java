@@ -137,7 +137,7 @@ public final class DurabilityCommand implements Callable<Integer> {
     try {
       if (live) {
         return server.print(
-            to -> to.query(DurabilityPages.LIVE, Map.of()),
+            to -> to.query(DurabilityEndpoints.LIVE, Map.of()),
             LiveView.class,
             view -> view.text(explain));
       }

@@ -93,7 +93,9 @@ public final class EventsCommand extends CommandGroup {
     }
     var document = AdminJson.write(config);
     return server.print(
-        to -> to.sendSecrets(EventPages.ADD, Map.of(EventPages.NAME, name), document, TIMEOUT),
+        to ->
+            to.sendSecrets(
+                EventEndpoints.ADD, Map.of(EventEndpoints.NAME, name), document, TIMEOUT),
         EventsView.Reply.class,
         reply -> reply.text() + "\n");
   }
@@ -104,7 +106,7 @@ public final class EventsCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return server.print(
-        to -> to.command(EventPages.REMOVE, Map.of(EventPages.NAME, name)),
+        to -> to.command(EventEndpoints.REMOVE, Map.of(EventEndpoints.NAME, name)),
         EventsView.Reply.class,
         _ -> name + ": removed\n");
   }
@@ -112,7 +114,7 @@ public final class EventsCommand extends CommandGroup {
   @Command(name = "status", description = "Show all destinations, and how far they are behind.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(EventPages.STATE, Map.of()), EventsView.class, EventsView::text);
+        to -> to.query(EventEndpoints.STATE, Map.of()), EventsView.class, EventsView::text);
   }
 
   @Command(name = "test", description = "Send a test event, and show the reply.")
@@ -121,7 +123,7 @@ public final class EventsCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return server.print(
-        to -> to.command(EventPages.TEST, Map.of(EventPages.ARN, arn)),
+        to -> to.command(EventEndpoints.TEST, Map.of(EventEndpoints.ARN, arn)),
         EventsView.Reply.class,
         reply -> reply.text() + "\n");
   }
@@ -160,17 +162,18 @@ public final class EventsCommand extends CommandGroup {
     while (after.isPresent()) {
       var parameters =
           Map.of(
-              EventPages.BUCKET,
+              EventEndpoints.BUCKET,
               bucket,
-              EventPages.ARN,
+              EventEndpoints.ARN,
               arn,
-              EventPages.FROM,
+              EventEndpoints.FROM,
               begin.toString(),
-              EventPages.AFTER,
+              EventEndpoints.AFTER,
               after.get());
       var part =
           server.fetch(
-              to -> to.send(EventPages.REPLAY, parameters, "", TIMEOUT), EventReplay.Part.class);
+              to -> to.send(EventEndpoints.REPLAY, parameters, "", TIMEOUT),
+              EventReplay.Part.class);
       sent += part.sent();
       after = part.next();
     }

@@ -6,7 +6,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.gateway.events.feed.ConsumerState;
 import ninebark.storagenode.units.Amounts;
 
-/** Response of the admin page about notifications. */
+/** Response of the admin endpoint about notifications. */
 record EventsView(List<Destination> destinations, List<Row> rows) {
   private static final int LATE_SECONDS = 10;
 

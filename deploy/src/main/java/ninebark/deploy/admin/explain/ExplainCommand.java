@@ -51,22 +51,23 @@ public final class ExplainCommand extends CommandGroup {
       throws IOException, InterruptedException {
     Map<String, String> parameters = new LinkedHashMap<>();
     if (!whose.all) {
-      parameters.put(AccessPages.AS, whose.principal.orElseThrow());
+      parameters.put(AccessEndpoints.AS, whose.principal.orElseThrow());
     }
-    parameters.put(AccessPages.ACTION, action);
+    parameters.put(AccessEndpoints.ACTION, action);
     if (!address.startsWith(SCHEME) || address.length() == SCHEME.length()) {
       throw invalid("expected s3://BUCKET or s3://BUCKET/KEY, found '" + address + "'");
     }
     int slash = address.indexOf('/', SCHEME.length());
     parameters.put(
-        AccessPages.BUCKET,
+        AccessEndpoints.BUCKET,
         address.substring(SCHEME.length(), slash < 0 ? address.length() : slash));
     if (slash > 0 && slash + 1 < address.length()) {
-      parameters.put(AccessPages.KEY, address.substring(slash + 1));
+      parameters.put(AccessEndpoints.KEY, address.substring(slash + 1));
     }
-    conditions.values.forEach((key, value) -> parameters.put(AccessPages.CONDITION + key, value));
+    conditions.values.forEach(
+        (key, value) -> parameters.put(AccessEndpoints.CONDITION + key, value));
     return server.print(
-        to -> to.query(AccessPages.ACCESS, parameters), AccessView.class, AccessView::text);
+        to -> to.query(AccessEndpoints.ACCESS, parameters), AccessView.class, AccessView::text);
   }
 
   @Command(
@@ -89,15 +90,15 @@ public final class ExplainCommand extends CommandGroup {
       throws IOException, InterruptedException {
     var text = Files.readString(secret).stripTrailing();
     if (login.user.isPresent()) {
-      var user = Map.of(AccessPages.USER, login.user.get());
+      var user = Map.of(AccessEndpoints.USER, login.user.get());
       return server.print(
-          to -> to.send(AccessPages.LOGIN, user, text, LOGIN_TIMEOUT),
+          to -> to.send(AccessEndpoints.LOGIN, user, text, LOGIN_TIMEOUT),
           DirectoryLoginView.class,
           DirectoryLoginView::text);
     }
-    var role = Map.of(AccessPages.ROLE, login.role.orElseThrow());
+    var role = Map.of(AccessEndpoints.ROLE, login.role.orElseThrow());
     return server.print(
-        to -> to.send(AccessPages.LOGIN, role, text, LOGIN_TIMEOUT),
+        to -> to.send(AccessEndpoints.LOGIN, role, text, LOGIN_TIMEOUT),
         LoginView.class,
         LoginView::text);
   }
@@ -145,15 +146,17 @@ public final class ExplainCommand extends CommandGroup {
         throw invalid("expected an id or --refused, found both");
       }
       return server.print(
-          to -> to.query(RequestPages.REFUSALS, Map.of()), RefusalsView.class, RefusalsView::text);
+          to -> to.query(RequestEndpoints.REFUSALS, Map.of()),
+          RefusalsView.class,
+          RefusalsView::text);
     }
     return id.isEmpty()
         ? server.print(
-            to -> to.query(RequestPages.SLOWEST, Map.of()),
+            to -> to.query(RequestEndpoints.SLOWEST, Map.of()),
             TimesView.Slowest.class,
             TimesView.Slowest::text)
         : server.print(
-            to -> to.query(RequestPages.ONE, Map.of(RequestPages.ID, id.get())),
+            to -> to.query(RequestEndpoints.ONE, Map.of(RequestEndpoints.ID, id.get())),
             RequestView.class,
             RequestView::text);
   }
@@ -202,10 +205,10 @@ public final class ExplainCommand extends CommandGroup {
       throw invalid("expected s3://BUCKET/KEY, found '" + address + "'");
     }
     Map<String, String> parameters = new LinkedHashMap<>();
-    parameters.put(ExplainPages.BUCKET, address.substring(SCHEME.length(), slash));
-    parameters.put(ExplainPages.KEY, address.substring(slash + 1));
-    version.ifPresent(id -> parameters.put(ExplainPages.VERSION, id));
+    parameters.put(ExplainEndpoints.BUCKET, address.substring(SCHEME.length(), slash));
+    parameters.put(ExplainEndpoints.KEY, address.substring(slash + 1));
+    version.ifPresent(id -> parameters.put(ExplainEndpoints.VERSION, id));
     return server.print(
-        to -> to.query(ExplainPages.OBJECT, parameters), ObjectView.class, ObjectView::text);
+        to -> to.query(ExplainEndpoints.OBJECT, parameters), ObjectView.class, ObjectView::text);
   }
 }

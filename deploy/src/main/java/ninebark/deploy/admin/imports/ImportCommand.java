@@ -63,8 +63,8 @@ public final class ImportCommand extends CommandGroup {
         server.fetch(
             to ->
                 to.sendSecrets(
-                    ImportPages.IMPORT,
-                    Map.of(ImportPages.DRY_RUN, Boolean.toString(isDryRun)),
+                    ImportEndpoints.IMPORT,
+                    Map.of(ImportEndpoints.DRY_RUN, Boolean.toString(isDryRun)),
                     AdminJson.write(all),
                     TIMEOUT),
             IdentityImport.Result.class);

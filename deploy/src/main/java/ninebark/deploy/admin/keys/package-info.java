@@ -1,2 +1,2 @@
-/** The admin pages about encryption keys. */
+/** The admin endpoints about encryption keys. */
 package ninebark.deploy.admin.keys;

@@ -84,7 +84,7 @@ public final class LabCommand extends CommandGroup {
         print("The download differs from the sample.\n");
         return CommandLine.ExitCode.SOFTWARE;
       }
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       print("The store refuses the read: %d %s.%n".formatted(refused.status(), refused.code()));
       print(store.observe().summary());
       return CommandLine.ExitCode.SOFTWARE;

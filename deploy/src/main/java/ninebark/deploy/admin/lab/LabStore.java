@@ -27,7 +27,8 @@ import ninebark.storagenode.shard.ShardInFile;
  * The store of the lab: one server in the background with 16 folders as drives in 4 AZs, and one
  * object, the sample.
  *
- * <p>Invariant: only files inside a folder that {@link #start} created are changed. The file {@code LAB} there has the id of the store, so that it is of no use beside the data of another store.
+ * <p>Invariant: only files inside a folder that {@link #start} created are changed. The file {@code
+ * LAB} there has the id of the store, so that it is of no use beside the data of another store.
  */
 final class LabStore {
   static final int AZS = 4;
@@ -48,7 +49,7 @@ final class LabStore {
       """
           .formatted(AZS, DATA_SHARDS, SHARDS - DATA_SHARDS, GRACE_SECONDS);
 
-  // The parts of the admin pages that the lab reads.
+  // The parts of the admin endpoints that the lab reads.
   record DiskList(List<Disk> disks) {}
 
   record Disk(String disk, Drive drive, DiskState state, boolean failed, long damaged) {}
@@ -173,7 +174,7 @@ final class LabStore {
   /**
    * Downloads the sample once, and returns true if every byte is right.
    *
-   * @throws S3Client.RefusedException if the store cannot read it
+   * @throws S3Client.RequestRefusedException if the store cannot read it
    */
   boolean read() throws IOException, InterruptedException {
     try (var s3 = new S3Client(server.endpoint(), server.key(), Optional.empty(), 1)) {

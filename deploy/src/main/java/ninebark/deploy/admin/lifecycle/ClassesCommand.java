@@ -23,7 +23,7 @@ public final class ClassesCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(ClassesPages.CLASSES, Map.of(), TIMEOUT),
+        to -> to.query(ClassesEndpoints.CLASSES, Map.of(), TIMEOUT),
         ClassesView.class,
         ClassesView::text);
   }

@@ -26,7 +26,9 @@ public final class LifecycleCommand extends CommandGroup {
       description = "Show the progress of the rules in each bucket, and whether actions are late.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(LifecyclePages.STATUS, Map.of()), LifecycleView.class, LifecycleView::text);
+        to -> to.query(LifecycleEndpoints.STATUS, Map.of()),
+        LifecycleView.class,
+        LifecycleView::text);
   }
 
   @Command(
@@ -44,13 +46,13 @@ public final class LifecycleCommand extends CommandGroup {
           Optional<Path> rules,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    var parameters = Map.of(LifecyclePages.BUCKET, bucket);
+    var parameters = Map.of(LifecycleEndpoints.BUCKET, bucket);
     var document = rules.isPresent() ? Files.readString(rules.get()) : "";
     return server.print(
         to ->
             rules.isPresent()
-                ? to.send(LifecyclePages.PREVIEW_RULES, parameters, document, TIMEOUT)
-                : to.query(LifecyclePages.PREVIEW, parameters, TIMEOUT),
+                ? to.send(LifecycleEndpoints.PREVIEW_RULES, parameters, document, TIMEOUT)
+                : to.query(LifecycleEndpoints.PREVIEW, parameters, TIMEOUT),
         PreviewView.class,
         PreviewView::text);
   }

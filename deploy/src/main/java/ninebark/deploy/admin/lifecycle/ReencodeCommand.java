@@ -34,10 +34,10 @@ public final class ReencodeCommand implements Callable<Integer> {
     return server.print(
         to ->
             storageClass.isEmpty()
-                ? to.query(ReencodingPages.STATUS, Map.of())
+                ? to.query(ReencodingEndpoints.STATUS, Map.of())
                 : to.command(
-                    stop ? ReencodingPages.STOP : ReencodingPages.START,
-                    Map.of(ReencodingPages.CLASS, storageClass.get())),
+                    stop ? ReencodingEndpoints.STOP : ReencodingEndpoints.START,
+                    Map.of(ReencodingEndpoints.CLASS, storageClass.get())),
         ReencodingView.class,
         ReencodingView::text);
   }

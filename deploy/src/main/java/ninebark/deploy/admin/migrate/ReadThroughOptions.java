@@ -58,8 +58,8 @@ final class ReadThroughOptions {
       var _ =
           client(stores, environment)
               .sendSecrets(
-                  OriginPages.SET,
-                  Map.of(OriginPages.BUCKET, bucket.name()),
+                  OriginEndpoints.SET,
+                  Map.of(OriginEndpoints.BUCKET, bucket.name()),
                   AdminJson.write(origin),
                   TIMEOUT);
     }
@@ -70,6 +70,6 @@ final class ReadThroughOptions {
       throws IOException, InterruptedException {
     var _ =
         client(stores, environment)
-            .send(OriginPages.REMOVE, Map.of(OriginPages.BUCKET, bucket), "", TIMEOUT);
+            .send(OriginEndpoints.REMOVE, Map.of(OriginEndpoints.BUCKET, bucket), "", TIMEOUT);
   }
 }

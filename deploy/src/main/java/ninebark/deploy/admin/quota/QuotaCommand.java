@@ -32,8 +32,8 @@ public final class QuotaCommand extends CommandGroup {
 
     Map<String, String> parameters() {
       var parameters = new HashMap<String, String>();
-      bucket.ifPresent(name -> parameters.put(QuotaPages.BUCKET, name));
-      account.ifPresent(number -> parameters.put(QuotaPages.ACCOUNT, number));
+      bucket.ifPresent(name -> parameters.put(QuotaEndpoints.BUCKET, name));
+      account.ifPresent(number -> parameters.put(QuotaEndpoints.ACCOUNT, number));
       return parameters;
     }
   }
@@ -66,8 +66,8 @@ public final class QuotaCommand extends CommandGroup {
       throw invalid("expected --bytes or --objects; to remove a quota, use 'quota remove'");
     }
     var parameters = target.parameters();
-    bytes.ifPresent(size -> parameters.put(QuotaPages.BYTES, Long.toString(size.bytes())));
-    objects.ifPresent(number -> parameters.put(QuotaPages.OBJECTS, number.toString()));
+    bytes.ifPresent(size -> parameters.put(QuotaEndpoints.BYTES, Long.toString(size.bytes())));
+    objects.ifPresent(number -> parameters.put(QuotaEndpoints.OBJECTS, number.toString()));
     return change(target, parameters, server);
   }
 
@@ -83,7 +83,7 @@ public final class QuotaCommand extends CommandGroup {
       throw invalid("expected a bucket or --account");
     }
     return server.print(
-        to -> to.command(QuotaPages.SET, parameters), QuotaView.class, QuotaView::text);
+        to -> to.command(QuotaEndpoints.SET, parameters), QuotaView.class, QuotaView::text);
   }
 
   @Command(
@@ -117,18 +117,18 @@ public final class QuotaCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var parameters = target.parameters();
-    user.ifPresent(arn -> parameters.put(QuotaPages.USER, arn));
+    user.ifPresent(arn -> parameters.put(QuotaEndpoints.USER, arn));
     if (parameters.isEmpty() && requests.isEmpty() && bytes.isEmpty()) {
       return server.print(
-          to -> to.query(QuotaPages.RATES, Map.of()), RateView.class, RateView::text);
+          to -> to.query(QuotaEndpoints.RATES, Map.of()), RateView.class, RateView::text);
     }
     if (parameters.size() != 1) {
       throw invalid("expected a bucket, --account or --user");
     }
-    requests.ifPresent(number -> parameters.put(QuotaPages.REQUESTS, number.toString()));
-    bytes.ifPresent(size -> parameters.put(QuotaPages.BYTES, Long.toString(size.bytes())));
+    requests.ifPresent(number -> parameters.put(QuotaEndpoints.REQUESTS, number.toString()));
+    bytes.ifPresent(size -> parameters.put(QuotaEndpoints.BYTES, Long.toString(size.bytes())));
     return server.print(
-        to -> to.command(QuotaPages.SET_RATE, parameters), RateView.class, RateView::text);
+        to -> to.command(QuotaEndpoints.SET_RATE, parameters), RateView.class, RateView::text);
   }
 
   @Command(
@@ -141,6 +141,8 @@ public final class QuotaCommand extends CommandGroup {
   int show(@Mixin Target target, @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(QuotaPages.QUOTAS, target.parameters()), QuotaView.class, QuotaView::text);
+        to -> to.query(QuotaEndpoints.QUOTAS, target.parameters()),
+        QuotaView.class,
+        QuotaView::text);
   }
 }

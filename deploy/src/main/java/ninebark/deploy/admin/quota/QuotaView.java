@@ -5,7 +5,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.storagenode.units.Amounts;
 
-/** Response of the admin pages about quotas. */
+/** Response of the admin endpoints about quotas. */
 record QuotaView(List<QuotaUse> quotas) {
   QuotaView {
     quotas = List.copyOf(quotas);

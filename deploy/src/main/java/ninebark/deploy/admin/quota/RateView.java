@@ -10,7 +10,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.gateway.access.Rate;
 import ninebark.storagenode.units.Amounts;
 
-/** Response of the admin pages about rates. */
+/** Response of the admin endpoints about rates. */
 record RateView(List<Row> rates) {
   /**
    * The rate of a user, account or bucket.

@@ -10,10 +10,10 @@ import java.util.Optional;
 import ninebark.deploy.admin.buckets.BucketPatterns;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
-import ninebark.deploy.admin.client.RefusedException;
+import ninebark.deploy.admin.client.CommandRefusedException;
 import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.StoreAddress;
-import ninebark.gateway.remote.replication.OtherStore;
+import ninebark.gateway.remote.replication.TargetStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.Failures;
@@ -103,7 +103,7 @@ public final class ReplicateCommand extends CommandGroup {
     }
     var store =
         AdminJson.write(
-            new OtherStore(
+            new TargetStore(
                 address,
                 key.accessKeyId(),
                 key.secret(),
@@ -118,15 +118,15 @@ public final class ReplicateCommand extends CommandGroup {
             server.fetch(
                 client ->
                     client.sendSecrets(
-                        ReplicationPages.START,
-                        Map.of(ReplicationPages.BUCKET, bucket),
+                        ReplicateEndpoints.START,
+                        Map.of(ReplicateEndpoints.BUCKET, bucket),
                         store,
                         TIMEOUT),
                 ReplicationView.class);
         report("bucket " + bucket + ": is being replicated");
         started.omitted().forEach(setting -> report("  not replicated: " + setting));
         differences.addAll(started.differences());
-      } catch (RefusedException refused) {
+      } catch (CommandRefusedException refused) {
         // The others can still be replicated.
         report("not replicated: " + refused.getMessage());
         isComplete = false;
@@ -150,7 +150,7 @@ public final class ReplicateCommand extends CommandGroup {
 
   private static ReplicationView state(AdminOptions server)
       throws IOException, InterruptedException {
-    return server.fetch(to -> to.query(ReplicationPages.STATE, Map.of()), ReplicationView.class);
+    return server.fetch(to -> to.query(ReplicateEndpoints.STATE, Map.of()), ReplicationView.class);
   }
 
   private static List<String> select(BucketPatterns patterns, ReplicationView view)
@@ -184,9 +184,12 @@ public final class ReplicateCommand extends CommandGroup {
           server.send(
               admin ->
                   admin.command(
-                      ReplicationPages.STOP,
+                      ReplicateEndpoints.STOP,
                       Map.of(
-                          ReplicationPages.BUCKET, bucket, ReplicationPages.ENDPOINT, endpoint)));
+                          ReplicateEndpoints.BUCKET,
+                          bucket,
+                          ReplicateEndpoints.ENDPOINT,
+                          endpoint)));
       report("bucket " + bucket + ": is no longer replicated");
     }
     return ExitCode.OK;
@@ -195,7 +198,7 @@ public final class ReplicateCommand extends CommandGroup {
   @Command(name = "status", description = "Show how far the targets are behind.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
-        to -> to.query(ReplicationPages.STATE, Map.of()),
+        to -> to.query(ReplicateEndpoints.STATE, Map.of()),
         ReplicationView.class,
         ReplicationView::text);
   }

@@ -12,7 +12,7 @@ import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.storagenode.units.Amounts;
 
 /**
- * Response of the admin pages about replication.
+ * Response of the admin endpoints about replication.
  *
  * @param users the replication of users and their rights, without names of buckets
  * @param arrivals the other sites whose changes are replicated to this site
@@ -42,12 +42,14 @@ record ReplicationView(
    * Another site whose changes are replicated to this site.
    *
    * @param address from which they come
-   * @param complete time until which all changes of the source have arrived; empty until what existed before has arrived
+   * @param complete time until which all changes of the source have arrived; empty until what
+   *     existed before has arrived
    */
   record Arrival(String address, Optional<Instant> complete, long ageSeconds) {
     private String text() {
       if (complete.isEmpty()) {
-        return "Replication from %s: what exists at the source already is still arriving.%n".formatted(address);
+        return "Replication from %s: what exists at the source already is still arriving.%n"
+            .formatted(address);
       }
       return "Replication from %s: all changes until %s have arrived, %s ago.%s%n"
           .formatted(
@@ -62,7 +64,8 @@ record ReplicationView(
    * A bucket and one of its targets.
    *
    * @param target ARN; empty if the bucket is not replicated
-   * @param waiting changes of objects and settings that have not been replicated; empty during a resync
+   * @param waiting changes of objects and settings that have not been replicated; empty during a
+   *     resync
    * @param delaySeconds age of the oldest of them
    * @param refused versions that cannot be replicated
    * @param failure why replication fails, if it does

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
       "",
       "Objects that were changed or deleted since get their former content and metadata. Newer ones"
           + " stay, or get a delete marker with --delete. No bytes are copied, and every version"
-          + "  stays, so a later restore undoes this restore. The bucket must have had versioning then.",
+          + " stays, so a later restore undoes this restore. The bucket must have had versioning then.",
       "",
       "With --from, this restores the backup that 'ninebark replicate start' made in another store:"
           + " all users and buckets, or one bucket. What exists here stays. If it stops, repeat"

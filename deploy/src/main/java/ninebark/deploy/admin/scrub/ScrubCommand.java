@@ -44,10 +44,10 @@ public final class ScrubCommand implements Callable<Integer> {
     return server.print(
         to ->
             switch (action) {
-              case STATUS -> to.query(ScrubPages.STATUS, Map.of());
-              case START -> to.command(ScrubPages.START, Map.of());
-              case PAUSE -> to.command(ScrubPages.PAUSE, Map.of());
-              case RESUME -> to.command(ScrubPages.RESUME, Map.of());
+              case STATUS -> to.query(ScrubEndpoints.STATUS, Map.of());
+              case START -> to.command(ScrubEndpoints.START, Map.of());
+              case PAUSE -> to.command(ScrubEndpoints.PAUSE, Map.of());
+              case RESUME -> to.command(ScrubEndpoints.RESUME, Map.of());
             },
         ScrubView.class,
         ScrubReport::of);

@@ -1,2 +1,2 @@
-/** The admin pages and the command about scrubbing, repair and the consistency check. */
+/** The admin endpoints and the command about scrubbing, repair and the consistency check. */
 package ninebark.deploy.admin.scrub;

@@ -215,7 +215,7 @@ enum FindingText {
       Level.WARNING,
       "changes of {bucket photos} are not replicated to {arn:minio:replication::other-9000:photos}"
           + " since {5 min}: {connection refused}{}",
-      "repair the connection or the other store; all changes are copied then"),
+      "repair the connection or the target; all changes are replicated then"),
   VERSIONS_NOT_REPLICATED(
       Level.WARNING,
       "{3 versions are} missing at a second site or in a backup, with the status FAILED",

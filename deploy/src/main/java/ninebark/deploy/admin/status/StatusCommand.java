@@ -32,7 +32,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var response = server.send(to -> to.query(StatusPages.STATUS, Map.of()));
+    var response = server.send(to -> to.query(StatusEndpoints.STATUS, Map.of()));
     var status = AdminJson.read(response, StatusView.class);
     server.print(server.json() ? response : StatusReport.of(status));
     return switch (status.health()) {

@@ -40,8 +40,8 @@ public final class UpgradeCommand implements Callable<Integer> {
     return server.print(
         to ->
             switch (action) {
-              case STATUS -> to.query(UpgradePages.STATUS, Map.of());
-              case FINISH -> to.command(UpgradePages.FINISH, Map.of());
+              case STATUS -> to.query(UpgradeEndpoints.STATUS, Map.of());
+              case FINISH -> to.command(UpgradeEndpoints.FINISH, Map.of());
             },
         UpgradeView.class,
         UpgradeView::text);

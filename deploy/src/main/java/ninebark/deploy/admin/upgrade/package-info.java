@@ -1,2 +1,2 @@
-/** The command {@code ninebark upgrade} and its admin pages. */
+/** The command {@code ninebark upgrade} and its admin endpoints. */
 package ninebark.deploy.admin.upgrade;

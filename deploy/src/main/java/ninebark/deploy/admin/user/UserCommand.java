@@ -119,7 +119,7 @@ public final class UserCommand extends CommandGroup {
       throws IOException, InterruptedException {
     try {
       client.iam("CreateUser", Map.of("UserName", name));
-    } catch (GatewayClient.RefusedException refused) {
+    } catch (GatewayClient.CallRefusedException refused) {
       if (refused.status() != CONFLICT) {
         throw refused;
       }

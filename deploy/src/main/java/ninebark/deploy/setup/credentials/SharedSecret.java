@@ -23,7 +23,9 @@ import ninebark.storagenode.file.Folders;
  * A secret file whose shares lie on several disks. Half of them restore the file, fewer reveal
  * nothing about it. So the file survives the loss of its own drive, and a disk can be given away.
  *
- * <p>Each disk has a file {@code NAME.share-SET}, whose text is {@code 1 COUNT NUMBER SHARE CRC32C}: the format's version, the number of shares, the number of this share, and its bytes and the checksum of all before in hexadecimal. When the disks or the secret change, a new set
+ * <p>Each disk has a file {@code NAME.share-SET}, whose text is {@code 1 COUNT NUMBER SHARE
+ * CRC32C}: the format's version, the number of shares, the number of this share, and its bytes and
+ * the checksum of all before in hexadecimal. When the disks or the secret change, a new set
  * replaces the old one.
  *
  * @param name the name of the secret file

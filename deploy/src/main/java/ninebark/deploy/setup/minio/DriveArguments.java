@@ -103,7 +103,7 @@ public final class DriveArguments {
       folders.add(uri.get().getPath());
     }
     return hosts.size() == 1
-        ? "found the address of a machine, expected folders of this machine: ninebark server  "
+        ? "found the address of a machine, expected folders of this machine: ninebark server "
             + String.join(" ", folders)
         : explainCluster(List.copyOf(hosts), List.copyOf(folders));
   }

@@ -39,7 +39,8 @@ public final class DiskFolders {
   private static final Logger LOG = LoggerFactory.getLogger(DiskFolders.class);
 
   /**
-   * Folder of a disk for the data folder of the server: if the server has no other folder, or if the device of its usual folder has failed.
+   * Folder of a disk for the data folder of the server: if the server has no other folder, or if
+   * the device of its usual folder has failed.
    */
   private static final String SUBSTITUTE = "server";
 
@@ -52,7 +53,8 @@ public final class DiskFolders {
   private DiskFolders() {}
 
   /**
-   * Returns the data folder of a server that has no other place than its disks. It is on the first disk, until that disk fails.
+   * Returns the data folder of a server that has no other place than its disks. It is on the first
+   * disk, until that disk fails.
    */
   public static Path dataFolderOn(List<Path> disks) {
     return disks.getFirst().resolve(SUBSTITUTE);

@@ -52,7 +52,7 @@ public final class NewDisks {
       }
       if (known.isPresent() && address.isPresent()) {
         throw new IOException(
-            known.get() + "  is known already; retry the command without the address");
+            known.get() + " is known already; retry the command without the address");
       }
       var node =
           known.isPresent() ? known.get() : new StorageNodes.Address(name, parse(address.get()));

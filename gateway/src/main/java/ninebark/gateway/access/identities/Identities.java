@@ -299,8 +299,8 @@ public final class Identities
   }
 
   /** Returns the exchange of identities with other stores. */
-  public SharedIdentities shared() {
-    return new SharedIdentities(this, secrets);
+  public ReplicatedIdentities shared() {
+    return new ReplicatedIdentities(this, secrets);
   }
 
   /** Refuses a request while the root key must not be used. */
@@ -355,7 +355,8 @@ public final class Identities
   }
 
   /**
-   * Runs an action on the identities of an account and commits its changes. The action is retried if another change was committed meanwhile.
+   * Runs an action on the identities of an account and commits its changes. The action is retried
+   * if another change was committed meanwhile.
    */
   public <T> T change(AccountId account, Function<IdentityDraft, T> action) throws IOException {
     return commit(
@@ -375,7 +376,8 @@ public final class Identities
   record Change<T>(T result, Map<String, Optional<String>> documents) {}
 
   /**
-   * Commits a change of the newest identities. The action is retried if another change was committed meanwhile.
+   * Commits a change of the newest identities. The action is retried if another change was
+   * committed meanwhile.
    */
   <T> T commit(Function<IdentitySnapshot, Change<T>> action) throws IOException {
     return commit(ClientId.current(), action);
@@ -416,7 +418,7 @@ public final class Identities
   private boolean trySubmit(IdentitySnapshot base, Map<String, Optional<String>> changed)
       throws IOException {
     var documents = new HashMap<>(changed);
-    documents.putAll(SharedIdentity.times(base, changed, secrets, clock.instant()));
+    documents.putAll(ReplicatedIdentity.times(base, changed, secrets, clock.instant()));
     var rootKeys = base.rootKeys().with(secrets, clock.instant());
     if (!rootKeys.equals(base.rootKeys())) {
       documents.putIfAbsent(RootKeyHistory.ROW, Optional.of(IamResourceFormat.encode(rootKeys)));

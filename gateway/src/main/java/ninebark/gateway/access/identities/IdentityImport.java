@@ -4,7 +4,8 @@ import java.util.List;
 import ninebark.gateway.access.identities.IamResource.KeyLimits;
 
 /**
- * Users, groups and policies of another store, to be added to this store with the access keys that their applications use. Immutable.
+ * Users, groups and policies of another store, to be added to this store with the access keys that
+ * their applications use. Immutable.
  */
 public record IdentityImport(List<Policy> policies, List<Group> groups, List<User> users) {
   public IdentityImport {

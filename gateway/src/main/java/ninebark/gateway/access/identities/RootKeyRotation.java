@@ -12,7 +12,8 @@ import ninebark.storagenode.RootKeys;
  * Gives the root key a new version, and encrypts all secrets in the index under it.
  *
  * <p>The first commit makes the new version known to all processes. Those that follow replace the
- * secrets in small groups. An interruption is safe, because the old versions still decrypt; {@link #finish} continues at any gateway.
+ * secrets in small groups. An interruption is safe, because the old versions still decrypt; {@link
+ * #finish} continues at any gateway.
  */
 public record RootKeyRotation(Identities identities, SecretBox secrets, InstantSource clock) {
   private static final int DOCUMENTS_PER_COMMIT = 100;

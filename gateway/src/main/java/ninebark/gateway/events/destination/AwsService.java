@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.gateway.access.sigv4.Signer;
-import ninebark.gateway.events.feed.RefusedException;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
@@ -102,8 +102,8 @@ final class AwsService implements DestinationClient {
   }
 
   /**
-   * @throws RefusedException if the server has not taken all messages, or knows no batches. They
-   *     are then sent one by one
+   * @throws ChangeRefusedException if the server has not taken all messages, or knows no batches.
+   *     They are then sent one by one
    */
   @Override
   public void sendAll(List<Message> messages) throws IOException, InterruptedException {
@@ -117,7 +117,7 @@ final class AwsService implements DestinationClient {
     // The status is 200 even if all of them have failed.
     if (response.status() != 200
         || ID.matcher(response.body()).results().count() < messages.size()) {
-      throw new RefusedException(describe(response));
+      throw new ChangeRefusedException(describe(response));
     }
   }
 

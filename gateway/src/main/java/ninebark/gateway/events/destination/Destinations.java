@@ -140,7 +140,8 @@ public final class Destinations implements AutoCloseable {
    * Declares a destination for all gateways, or changes it.
    *
    * @return its ARN
-   * @throws IllegalArgumentException if the configuration declares another destination with this name
+   * @throws IllegalArgumentException if the configuration declares another destination with this
+   *     name
    */
   public String add(String name, DestinationConfig config) throws IOException {
     requireName(name);

@@ -60,7 +60,7 @@ abstract sealed class ResponseLimit {
 
   private static void require(boolean isAllowed, String expected) throws IOException {
     if (!isAllowed) {
-      throw new IOException("response of the server: found another response, expected  " + expected);
+      throw new IOException("response of the server: found another response, expected " + expected);
     }
   }
 

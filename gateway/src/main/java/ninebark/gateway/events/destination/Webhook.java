@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import ninebark.gateway.events.feed.RefusedException;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.http.WebConnections;
 import ninebark.gateway.http.message.Headers;
 
@@ -106,7 +106,7 @@ final class Webhook implements DestinationClient {
       var reason = "responded with status " + response.status();
       throw UNAVAILABLE.contains(response.status())
           ? new IOException(reason)
-          : new RefusedException(reason);
+          : new ChangeRefusedException(reason);
     }
   }
 

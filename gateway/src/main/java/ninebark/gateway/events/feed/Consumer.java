@@ -71,10 +71,10 @@ public interface Consumer {
 
   /**
    * Learns that some changes are no longer kept, because it did not receive them for too long. It
-   * receives no other changes meanwhile. A consumer that {@linkplain ComparisonSteps#pauseAt
-   * pauses} is called again.
+   * receives no other changes meanwhile. A consumer that {@linkplain ResyncSteps#pauseAt pauses} is
+   * called again.
    */
-  void miss(List<Gap> gaps) throws IOException, InterruptedException;
+  void resync(List<Gap> gaps) throws IOException, InterruptedException;
 
   /**
    * Changes that one of the bucket's feeds no longer has.

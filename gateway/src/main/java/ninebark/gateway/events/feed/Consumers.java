@@ -10,9 +10,10 @@ public interface Consumers extends AutoCloseable {
   boolean include(String name);
 
   /**
-   * Returns the store to which a consumer replicates the bucket; empty if it does not replicate. A target is resynced after a gap. All targets in one store share its limits.
+   * Returns the store to which a consumer replicates the bucket; empty if it does not replicate. A
+   * target is resynced after a gap. All targets in one store share its limits.
    */
-  default Optional<String> storeOfCopy(String name) {
+  default Optional<String> targetStore(String name) {
     return Optional.empty();
   }
 
@@ -22,7 +23,7 @@ public interface Consumers extends AutoCloseable {
    * @param steps for a consumer that resyncs its target after a gap
    * @throws IOException if it cannot receive anything now
    */
-  Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException;
+  Consumer find(ChangeFeed feed, String name, ResyncSteps steps) throws IOException;
 
   @Override
   void close();

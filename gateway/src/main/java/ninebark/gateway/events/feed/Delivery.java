@@ -61,7 +61,7 @@ final class Delivery {
   /** By the partitions of the feeds. Used by the thread that delivers, like the next fields. */
   private final Map<Long, FeedProgress> progresses = new HashMap<>();
 
-  private final Comparison comparison = new Comparison();
+  private final Resync resync = new Resync();
   private int failuresInRow;
 
   Delivery(
@@ -188,13 +188,13 @@ final class Delivery {
         feeds.forEach(feed -> progressIn(feed).restart(recipient.positionIn(feed)));
       }
       // Only a new delivery goes back in the feeds.
-      boolean needsNew = !isFirst && !comparison.isRunning() && recipient.mustBeginAgain(feeds);
+      boolean needsNew = !isFirst && !resync.isRunning() && recipient.needsResync(feeds);
       if (feeds.isEmpty() || !isBackgroundLeader.getAsBoolean() || needsNew) {
         return true;
       }
       var consumer = findConsumer(feeds);
-      if (comparison.isRunning()) {
-        compare(consumer);
+      if (resync.isRunning()) {
+        runResyncStep(consumer);
       } else if (sendListed(feeds, consumer, window)) {
         return true;
       }
@@ -212,14 +212,14 @@ final class Delivery {
   /** Returns the slots of which the next turn needs one. */
   private FairSemaphore nextSlots() {
     return consumers
-        .storeOfCopy(recipient.name())
-        .map(store -> slots.of(store, nextTurnOfCopy()))
+        .targetStore(recipient.name())
+        .map(store -> slots.of(store, nextTurnOfReplication()))
         .orElseGet(() -> slots.of(recipient.name(), Turn.BACKLOG));
   }
 
-  private Turn nextTurnOfCopy() {
-    if (comparison.isRunning()) {
-      return Turn.COMPARISON;
+  private Turn nextTurnOfReplication() {
+    if (resync.isRunning()) {
+      return Turn.RESYNC;
     }
     long unread = 0;
     for (var feed : listedFeeds) {
@@ -232,14 +232,14 @@ final class Delivery {
   /** Returns the feeds with the newest rules and partitions, and drops an outdated resync. */
   private List<ChangeFeed> prepareTurn() throws IOException {
     var listed = listedFeeds;
-    boolean asksForComparison = recipient.mustBeginAgain(listed);
-    if (!asksForComparison && !comparison.isRunning()) {
+    boolean asksForResync = recipient.needsResync(listed);
+    if (!asksForResync && !resync.isRunning()) {
       return listed;
     }
     var current = findFeeds();
-    comparison.dropIfOutdated(current);
+    resync.dropIfOutdated(current);
     // The resync that the listed feeds ask for may have ended meanwhile.
-    return asksForComparison ? withCurrentState(listed, current) : listed;
+    return asksForResync ? withCurrentState(listed, current) : listed;
   }
 
   private static List<ChangeFeed> withCurrentState(
@@ -260,7 +260,7 @@ final class Delivery {
 
   private Consumer findConsumer(List<ChangeFeed> feeds) throws IOException {
     var newest = Collections.max(feeds, Comparator.comparingLong(feed -> feed.bucket().epoch()));
-    return consumers.find(newest, recipient.name(), comparison.steps());
+    return consumers.find(newest, recipient.name(), resync.steps());
   }
 
   private FeedProgress progressIn(ChangeFeed feed) {
@@ -282,7 +282,7 @@ final class Delivery {
     while (!isLast && isBackgroundLeader.getAsBoolean() && System.nanoTime() - began < MAX_NANOS) {
       window.retry(consumer);
       isLast = sendNext(feeds, consumer, window);
-      if (comparison.isRunning()) {
+      if (resync.isRunning()) {
         return false;
       }
       window.await(isLast);
@@ -317,7 +317,7 @@ final class Delivery {
       }
 
       @Override
-      public void leftOut(Change change, RefusedException reason) {
+      public void leftOut(Change change, ChangeRefusedException reason) {
         counters.missed().increment();
         LOG.error(
             "{} to {}: the change of '{}' was not sent, because it was refused for an hour: {}",
@@ -349,7 +349,7 @@ final class Delivery {
       isLast &= changes.size() < BATCH_COUNT || changes.getLast().sequence() >= feed.last();
       long next = changes.isEmpty() ? feed.removed() + 1 : changes.getFirst().sequence();
       if (next > read + 1) {
-        if (read == ChangeFeed.NOTHING || next > comparison.lastCovered(feed) + 1) {
+        if (read == ChangeFeed.NOTHING || next > resync.lastCovered(feed) + 1) {
           gaps.add(new Consumer.Gap(feed.partition(), read + 1, next));
           continue;
         }
@@ -376,44 +376,44 @@ final class Delivery {
   /** Reports gaps to the consumer. A replication target catches up in the steps of a resync. */
   private void reportGaps(List<Consumer.Gap> gaps, Consumer consumer)
       throws IOException, InterruptedException {
-    if (consumers.storeOfCopy(recipient.name()).isPresent()) {
-      comparison.begin(gaps, findFeeds());
+    if (consumers.targetStore(recipient.name()).isPresent()) {
+      resync.begin(gaps, findFeeds());
     } else {
-      consumer.miss(gaps);
+      consumer.resync(gaps);
       skip(gaps);
     }
   }
 
   /** Runs one step of the resync. */
-  private void compare(Consumer consumer) throws IOException, InterruptedException {
+  private void runResyncStep(Consumer consumer) throws IOException, InterruptedException {
     noteWaiting();
-    boolean isLast = comparison.runStep(consumer);
+    boolean isLast = resync.runStep(consumer);
     failuresInRow = 0;
     failure = Optional.empty();
     if (isLast) {
       // After any other step, the next turn looks for new rules.
-      comparison.dropIfOutdated(findFeeds());
-      if (comparison.isRunning()) {
-        finishComparison();
+      resync.dropIfOutdated(findFeeds());
+      if (resync.isRunning()) {
+        finishResync();
       }
     }
   }
 
-  private void finishComparison() throws IOException {
-    var start = comparison.start();
+  private void finishResync() throws IOException {
+    var start = resync.start();
     skip(start.gaps());
     // Skipping has changed positions, and partitions may have been split meanwhile.
     var feeds = findFeeds();
-    comparison.cover(feeds);
-    boolean hasExisting = recipient.mustBeginAgain(start.feeds());
+    resync.cover(feeds);
+    boolean hasExisting = recipient.needsResync(start.feeds());
     for (var feed : feeds) {
       var progress = progressIn(feed);
       if (hasExisting && recipient.positionIn(feed) == ChangeFeed.NOTHING) {
-        progress.restart(Math.min(feed.removed(), comparison.lastCovered(feed)));
+        progress.restart(Math.min(feed.removed(), resync.lastCovered(feed)));
         progress.save(true);
       }
     }
-    comparison.end();
+    resync.end();
   }
 
   /** Goes on after gaps of which the consumer has learned. */

@@ -12,7 +12,7 @@ record Recipient(BucketId id, String bucket, String name) {
   }
 
   /** Returns true if the consumer shall get everything that exists, by a resync. */
-  boolean mustBeginAgain(List<ChangeFeed> feeds) {
+  boolean needsResync(List<ChangeFeed> feeds) {
     return feeds.stream().anyMatch(feed -> positionIn(feed) == ChangeFeed.NOTHING);
   }
 }

@@ -83,7 +83,7 @@ final class SendingWindow implements AutoCloseable {
     void received(int count);
 
     /** The consumer refused a change for too long. */
-    default void leftOut(Change change, RefusedException reason) {}
+    default void leftOut(Change change, ChangeRefusedException reason) {}
   }
 
   /**
@@ -104,13 +104,13 @@ final class SendingWindow implements AutoCloseable {
   private static final class Refusal {
     final Sending sending;
     final long sinceNanos;
-    RefusedException reason;
+    ChangeRefusedException reason;
     int attempts;
 
     /** Time of the next attempt; empty while it is being sent. */
     Optional<Long> retryNanos = Optional.empty();
 
-    Refusal(Sending sending, long sinceNanos, RefusedException reason) {
+    Refusal(Sending sending, long sinceNanos, ChangeRefusedException reason) {
       this.sending = sending;
       this.sinceNanos = sinceNanos;
       this.reason = reason;
@@ -207,7 +207,7 @@ final class SendingWindow implements AutoCloseable {
     var changes = group.stream().map(Sending::change).toList();
     try {
       accepted(group, group.getFirst().consumer().receiveAll(changes));
-    } catch (RefusedException reason) {
+    } catch (ChangeRefusedException reason) {
       refuse(group, reason);
     }
   }
@@ -224,7 +224,7 @@ final class SendingWindow implements AutoCloseable {
     void send() throws IOException, InterruptedException {
       try {
         current.consumer().receiveEach(current.change(), this);
-      } catch (RefusedException reason) {
+      } catch (ChangeRefusedException reason) {
         refuse(List.of(current), reason);
       }
     }
@@ -286,7 +286,7 @@ final class SendingWindow implements AutoCloseable {
     finished(sent);
   }
 
-  private synchronized void refuse(List<Sending> sent, RefusedException reason) {
+  private synchronized void refuse(List<Sending> sent, ChangeRefusedException reason) {
     if (sent.size() > 1) {
       // One by one, to find out which it is.
       for (var each : sent) {

@@ -12,7 +12,7 @@ final class Slots {
   enum Turn {
     NEW_CHANGES(32),
     BACKLOG(8),
-    COMPARISON(8);
+    RESYNC(8);
 
     /** Maximum buckets with such a turn for one receiver, which limits the memory. */
     private final int slotCount;

@@ -7,9 +7,9 @@ import java.util.Optional;
 import ninebark.gateway.events.destination.Destination;
 import ninebark.gateway.events.destination.Destinations;
 import ninebark.gateway.events.destination.Message;
-import ninebark.gateway.events.feed.ComparisonSteps;
 import ninebark.gateway.events.feed.Consumer;
 import ninebark.gateway.events.feed.Consumers;
+import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.gateway.protocol.document.NotificationDocument;
 import ninebark.metadata.Bucket;
@@ -33,7 +33,7 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
   }
 
   @Override
-  public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
+  public Consumer find(ChangeFeed feed, String name, ResyncSteps steps) throws IOException {
     return new Notified(
         feed.bucket(),
         NotificationDocument.KIND.parser().apply(feed.notifications()),
@@ -156,7 +156,7 @@ public record Notifications(Index index, Destinations destinations, InstantSourc
     }
 
     @Override
-    public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+    public void resync(List<Gap> gaps) throws IOException, InterruptedException {
       for (var gap : gaps) {
         long next = gap.next();
         long count = next - gap.first();

@@ -3,7 +3,9 @@ package ninebark.gateway.protocol.request;
 import ninebark.gateway.http.message.Headers;
 
 /**
- * The header of requests by which a source replicates its changes to this store. These changes are not replicated further, so two stores can replicate to each other. Responses to HeadBucket have it too, so that the source knows that the target understands it, also behind a proxy. Pure.
+ * The header of requests by which a source replicates its changes to this store. These changes are
+ * not replicated further, so two stores can replicate to each other. Responses to HeadBucket have
+ * it too, so that the source knows that the target understands it, also behind a proxy. Pure.
  */
 public final class ReplicaHeader {
   public static final String NAME = "x-amz-ninebark-replica";
@@ -11,7 +13,10 @@ public final class ReplicaHeader {
   /** Marks the requests. */
   public static final Headers VALUE = Headers.builder().add(NAME, "true").build();
 
-  /** Marks those of a restored backup: they keep their ids and times too, but are replicated further. */
+  /**
+   * Marks those of a restored backup: they keep their ids and times too, but are replicated
+   * further.
+   */
   public static final Headers RESTORED = Headers.builder().add(NAME, "restored").build();
 
   private ReplicaHeader() {}

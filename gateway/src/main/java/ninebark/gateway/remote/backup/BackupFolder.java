@@ -135,7 +135,7 @@ public record BackupFolder(
               S3Client.path(bucket, folder + name),
               Headers.EMPTY,
               BodyHandlers.ofByteArray());
-    } catch (S3Client.RefusedException missing) {
+    } catch (S3Client.RequestRefusedException missing) {
       if (missing.status() == NOT_FOUND) {
         return Optional.empty();
       }

@@ -35,7 +35,8 @@ import ninebark.gateway.services.minio.MinioArchive;
 import ninebark.metadata.AccountId;
 
 /**
- * Brings the users and buckets of a backup to a store. What the store has already is left alone, so an interrupted restore can be retried. Threads: one.
+ * Brings the users and buckets of a backup to a store. What the store has already is left alone, so
+ * an interrupted restore can be retried. Threads: one.
  *
  * @param to the store that gets them
  */
@@ -90,7 +91,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     var owner = ownerOf(bucket);
     try {
       var _ = owner.send("HEAD", "/" + name, Headers.EMPTY, BodyHandlers.discarding());
-    } catch (S3Client.RefusedException missing) {
+    } catch (S3Client.RequestRefusedException missing) {
       if (missing.status() != NOT_FOUND) {
         throw missing;
       }
@@ -206,7 +207,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
         if (hasCopies) {
           addAll(path, history);
         }
-      } catch (S3Client.RefusedException refused) {
+      } catch (S3Client.RequestRefusedException refused) {
         failures.add(key + ": " + refused.getMessage());
       }
     }
@@ -237,7 +238,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
         var headers = ReplicaHeader.RESTORED.and(VersionCopier.identity(marker));
         var _ = owner.send("DELETE", path, headers, BodyHandlers.discarding());
         return true;
-      } catch (S3Client.RefusedException refused) {
+      } catch (S3Client.RequestRefusedException refused) {
         if (refused.status() == CONFLICT) {
           return false;
         }
@@ -285,7 +286,7 @@ public record BackupRestore(BackupFolder from, S3Client to) {
                     .filter(time -> time.isBefore(version.lastModified().minusSeconds(1)))
                     .isPresent();
         return isOlder ? Optional.empty() : Optional.of(found);
-      } catch (S3Client.RefusedException missing) {
+      } catch (S3Client.RequestRefusedException missing) {
         if (missing.status() == NOT_FOUND) {
           return Optional.empty();
         }

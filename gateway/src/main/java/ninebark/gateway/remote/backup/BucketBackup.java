@@ -15,9 +15,9 @@ import ninebark.gateway.client.KeyListing;
 import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.events.feed.ComparisonSteps;
-import ninebark.gateway.events.feed.ComparisonSteps.Bookmark;
 import ninebark.gateway.events.feed.Consumer;
+import ninebark.gateway.events.feed.ResyncSteps;
+import ninebark.gateway.events.feed.ResyncSteps.Cursor;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.protocol.document.ReplicationDocument;
@@ -28,8 +28,8 @@ import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.SourceStream;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
-import ninebark.gateway.s3.targets.CopyProgress;
-import ninebark.gateway.s3.targets.FailedCopies;
+import ninebark.gateway.s3.targets.FailedVersions;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form.Backup;
 import ninebark.metadata.Bucket;
@@ -61,20 +61,20 @@ public final class BucketBackup implements Consumer {
   private final String arn;
   private final ReplicationDocument rules;
   private final Function<ObjectInfo, Headers> kmsKeys;
-  private final S3Client own;
+  private final S3Client sourceClient;
   private final BackupFolder folder;
   private final Backup form;
   private final boolean hasVersions;
-  private final CopyProgress.Count count;
+  private final ReplicationProgress.Count count;
   private final FairSemaphore memory;
   private final Throttle throttle;
-  private final ComparisonSteps steps;
-  private final FailedCopies failed;
+  private final ResyncSteps steps;
+  private final FailedVersions failed;
   private final SourceBucket source;
 
   /**
    * @param kmsKeys returns the headers that give a copy the KMS key of an object
-   * @param own reads this store
+   * @param sourceClient reads this store
    * @param folder the backup of this store
    * @param form how the target keeps this bucket
    * @param hasVersions true if the other bucket has versioning
@@ -87,21 +87,21 @@ public final class BucketBackup implements Consumer {
       ReplicationTarget target,
       ReplicationDocument rules,
       Function<ObjectInfo, Headers> kmsKeys,
-      S3Client own,
+      S3Client sourceClient,
       BackupFolder folder,
       Backup form,
       boolean hasVersions,
-      CopyProgress.Count count,
+      ReplicationProgress.Count count,
       FairSemaphore memory,
       Throttle throttle,
-      ComparisonSteps steps) {
+      ResyncSteps steps) {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedCopies(index, bucket.id(), arn, rules, count.refused());
+    this.failed = new FailedVersions(index, bucket.id(), arn, rules, count.refused());
     this.rules = rules;
     this.kmsKeys = kmsKeys;
-    this.own = own;
+    this.sourceClient = sourceClient;
     this.folder = folder;
     this.form = form;
     this.hasVersions = hasVersions;
@@ -140,17 +140,17 @@ public final class BucketBackup implements Consumer {
 
   /** Copies what the backup lacks, and marks as deleted what was deleted here meanwhile. */
   @Override
-  public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+  public void resync(List<Gap> gaps) throws IOException, InterruptedException {
     if (steps.isFirst()) {
       LOG.info("backup of bucket {} to {}: comparing both buckets", bucket.name(), arn);
     }
-    var from = steps.bookmark();
+    var from = steps.cursor();
     var copied = new AtomicLong(from.copiedCount());
     var refused = new AtomicLong(from.refusedCount());
-    if (!from.isInCopy()) {
+    if (!from.isInTarget()) {
       var pausedAfter =
           forEachKey(
-              new KeyListing(own, bucket.name().value(), "", true, from.after()),
+              new KeyListing(sourceClient, bucket.name().value(), "", true, from.after()),
               versions ->
                   () -> {
                     copied.addAndGet(copyAll(versions));
@@ -158,17 +158,17 @@ public final class BucketBackup implements Consumer {
                         failed.countMarked(versions.stream().map(ListedVersion::name).toList()));
                   });
       if (pausedAfter.isPresent()) {
-        steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refused.get()));
+        steps.pauseAt(new Cursor(false, pausedAfter.get(), copied.get(), refused.get()));
         return;
       }
     }
-    var after = from.isInCopy() ? from.after() : "";
+    var after = from.isInTarget() ? from.after() : "";
     var pausedAfter =
         forEachKey(
             new KeyListing(folder.store(), folder.bucket(), form.prefix(), false, after),
             copies -> () -> markIfDeleted(copies.getFirst().key()));
     if (pausedAfter.isPresent()) {
-      steps.pauseAt(new Bookmark(true, pausedAfter.get(), copied.get(), refused.get()));
+      steps.pauseAt(new Cursor(true, pausedAfter.get(), copied.get(), refused.get()));
       return;
     }
     count.refused().set(refused.get());
@@ -235,7 +235,7 @@ public final class BucketBackup implements Consumer {
     try {
       return new KeyListing(folder.store(), folder.bucket(), name, true)
           .nextKey().stream().filter(copy -> !copy.isMarker() && copy.key().equals(name)).toList();
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() == BAD_REQUEST && isImpossible(key)) {
         return List.of();
       }
@@ -274,9 +274,9 @@ public final class BucketBackup implements Consumer {
       return false;
     }
     var version = ListedVersion.of(found.get());
-    var there = find(key);
+    var inTarget = find(key);
     boolean hasNewer =
-        there
+        inTarget
             .map(KeptVersion::original)
             .filter(kept -> !kept.lastModified().isBefore(version.lastModified()))
             .isPresent();
@@ -298,15 +298,15 @@ public final class BucketBackup implements Consumer {
 
   /** Makes the newest object of a key in the backup equal to the newest one here. */
   private boolean update(ObjectKey key) throws IOException, InterruptedException {
-    var here = newest(key);
-    var there = find(key);
-    if (here.isPresent()) {
-      var version = ListedVersion.of(here.get());
-      return rule(key, here.get()).isPresent()
-          && there.filter(kept -> kept.isOf(version)).isEmpty()
-          && write(here.get());
+    var inSource = newest(key);
+    var inTarget = find(key);
+    if (inSource.isPresent()) {
+      var version = ListedVersion.of(inSource.get());
+      return rule(key, inSource.get()).isPresent()
+          && inTarget.filter(kept -> kept.isOf(version)).isEmpty()
+          && write(inSource.get());
     }
-    if (there.isEmpty()
+    if (inTarget.isEmpty()
         || rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesMarkers).isEmpty()) {
       return false;
     }
@@ -315,13 +315,13 @@ public final class BucketBackup implements Consumer {
   }
 
   private boolean updateTags(ObjectKey key) throws IOException, InterruptedException {
-    var here = newest(key).filter(info -> rule(key, info).isPresent());
-    if (here.isEmpty()
-        || find(key).filter(kept -> kept.isOf(ListedVersion.of(here.get()))).isEmpty()) {
+    var inSource = newest(key).filter(info -> rule(key, info).isPresent());
+    if (inSource.isEmpty()
+        || find(key).filter(kept -> kept.isOf(ListedVersion.of(inSource.get()))).isEmpty()) {
       return false;
     }
     var target = path(key) + "?tagging=";
-    var document = TagSet.document(here.get().tags()).bytes();
+    var document = TagSet.document(inSource.get().tags()).bytes();
     var _ = folder.store().send("PUT", target, Headers.EMPTY, document);
     return true;
   }
@@ -356,7 +356,7 @@ public final class BucketBackup implements Consumer {
       var copy =
           new ListedVersion(key.value(), ListedVersion.NO_ID, false, "", 0, Instant.EPOCH, "");
       return Optional.of(KeptVersion.of(copy, head));
-    } catch (S3Client.RefusedException missing) {
+    } catch (S3Client.RequestRefusedException missing) {
       if (missing.status() == NOT_FOUND || (missing.status() == BAD_REQUEST && isImpossible(key))) {
         return Optional.empty();
       }
@@ -370,7 +370,7 @@ public final class BucketBackup implements Consumer {
     try {
       var _ = folder.store().send("GET", path(key), firstByte, BodyHandlers.discarding());
       return false;
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       return refused.isImpossibleObject();
     }
   }
@@ -395,7 +395,7 @@ public final class BucketBackup implements Consumer {
             more,
             (start, end) ->
                 new SourceStream(
-                    own,
+                    sourceClient,
                     source.target(version, ""),
                     version,
                     start,
@@ -406,7 +406,7 @@ public final class BucketBackup implements Consumer {
       count.add(version.bytes());
       failed.remove(info);
       return true;
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       boolean isOther = refused.isOf(folder.store());
       if (isOther && !refused.isImpossibleObject()) {
         throw refused;
@@ -432,7 +432,7 @@ public final class BucketBackup implements Consumer {
       String method, ListedVersion version, BodyHandler<T> handler)
       throws IOException, InterruptedException {
     var unchanged = Headers.builder().add("if-match", "\"" + version.etag() + "\"").build();
-    return own.send(method, source.target(version, ""), unchanged, handler);
+    return sourceClient.send(method, source.target(version, ""), unchanged, handler);
   }
 
   /** Opens a range of an object of this store. */
@@ -444,7 +444,8 @@ public final class BucketBackup implements Consumer {
       throws IOException, InterruptedException {
     var encryption =
         form.isEncrypted() ? Optional.of(BackupCipher.newId()) : Optional.<String>empty();
-    var attributes = VersionCopier.attributes(own, source, version, object).build().and(more);
+    var attributes =
+        VersionCopier.attributes(sourceClient, source, version, object).build().and(more);
     ObjectUpload.Source body = (start, end) -> plain(range, start, end);
     if (encryption.isPresent()) {
       var cipher = folder.cipher(encryption.get());

@@ -19,18 +19,18 @@ import ninebark.metadata.Bucket;
  * changed. Threads: safe.
  *
  * @param store id of this store
- * @param own reads it
+ * @param sourceClient reads it
  * @param identityEpoch increases with each change of a user
  * @param written epochs of what the backups have, by address
  */
 public record SettingsBackup(
-    UUID store, S3Client own, LongSupplier identityEpoch, Map<String, Long> written) {
+    UUID store, S3Client sourceClient, LongSupplier identityEpoch, Map<String, Long> written) {
   /** All settings, except those that name places outside the bucket or are always the same. */
   private static final EnumSet<BucketSetting> SETTINGS =
       EnumSet.complementOf(EnumSet.of(BucketSetting.VERSIONING, BucketSetting.REPLICATION));
 
-  public SettingsBackup(UUID store, S3Client own, LongSupplier identityEpoch) {
-    this(store, own, identityEpoch, new ConcurrentHashMap<>());
+  public SettingsBackup(UUID store, S3Client sourceClient, LongSupplier identityEpoch) {
+    this(store, sourceClient, identityEpoch, new ConcurrentHashMap<>());
   }
 
   /**
@@ -74,7 +74,7 @@ public record SettingsBackup(
   private void writeUsers(BackupFolder folder) throws IOException, InterruptedException {
     long epoch = identityEpoch.getAsLong();
     if (written.getOrDefault(address(folder), -1L) < epoch) {
-      folder.writeUsers(own.send("GET", BackupRestore.EXPORT, Headers.EMPTY, new byte[0]));
+      folder.writeUsers(sourceClient.send("GET", BackupRestore.EXPORT, Headers.EMPTY, new byte[0]));
       written.put(address(folder), epoch);
     }
   }
@@ -82,7 +82,7 @@ public record SettingsBackup(
   private BucketDescription describe(Bucket bucket, Backup form)
       throws IOException, InterruptedException {
     var settings = new EnumMap<BucketSetting, String>(BucketSetting.class);
-    var owner = own.actingFor(bucket.owner());
+    var owner = sourceClient.actingFor(bucket.owner());
     for (var setting : SETTINGS) {
       var document = BucketCopier.read(owner, bucket.name().value(), setting);
       if (!document.isBlank()) {

@@ -57,7 +57,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       return to.send("HEAD", "/" + bucket, Headers.EMPTY, BodyHandlers.discarding())
           .header(MigrationHeader.NAME)
           .orElse("");
-    } catch (S3Client.RefusedException missing) {
+    } catch (S3Client.RequestRefusedException missing) {
       if (missing.status() == NOT_FOUND) {
         return MISSING;
       }
@@ -146,7 +146,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     for (var setting : settings) {
       try {
         check(new Place(bucket, setting), isCopying).ifPresent(omissions::add);
-      } catch (S3Client.RefusedException refused) {
+      } catch (S3Client.RequestRefusedException refused) {
         if (refused.status() != FORBIDDEN) {
           throw refused;
         }
@@ -228,7 +228,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       return new String(
           store.send("GET", setting.target(bucket, false), Headers.EMPTY, new byte[0]),
           StandardCharsets.UTF_8);
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (ABSENT.contains(refused.status())) {
         return setting.absent();
       }
@@ -242,7 +242,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       // The header with the name of the server may be that of a proxy.
       var _ = store.send("GET", "/minio/health/live", Headers.EMPTY, BodyHandlers.discarding());
       return true;
-    } catch (S3Client.RefusedException unknown) {
+    } catch (S3Client.RequestRefusedException unknown) {
       return false;
     }
   }
@@ -253,7 +253,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     try {
       var _ = to.send("PUT", place.setting().target(place.bucket(), true), Headers.EMPTY, body);
       return Optional.empty();
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (publicPolicies != PublicPolicies.OMIT && isBlocked(refused)) {
         var block =
             publicPolicies == PublicPolicies.PUBLISH
@@ -268,7 +268,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     }
   }
 
-  private String remedy(Place place, S3Client.RefusedException refused, String document)
+  private String remedy(Place place, S3Client.RequestRefusedException refused, String document)
       throws IOException {
     return switch (place.setting()) {
       case NOTIFICATION -> "applications must list the bucket to find new objects";
@@ -292,7 +292,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     };
   }
 
-  private static boolean isBlocked(S3Client.RefusedException refused) {
+  private static boolean isBlocked(S3Client.RequestRefusedException refused) {
     return refused.reason().contains("BlockPublicPolicy");
   }
 }

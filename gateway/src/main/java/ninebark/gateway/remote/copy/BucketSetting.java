@@ -129,7 +129,8 @@ public enum BucketSetting {
   }
 
   /**
-   * Returns the rules without those of 'ninebark replicate'. They belong to one site: the other site has none, or those of the way back.
+   * Returns the rules without those of 'ninebark replicate'. They belong to one site: the other
+   * site has none, or those of the way back.
    */
   private static String rules(XmlElement replication) {
     return replication.all("Rule").stream()

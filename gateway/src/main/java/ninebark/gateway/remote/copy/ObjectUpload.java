@@ -71,7 +71,7 @@ public record ObjectUpload(S3Client to, Headers mark) {
     try {
       var parts = new PartsCopier(to, mark, upload, bytes, partBytes, source).copy();
       var _ = to.send("POST", upload, mark.and(identity), parts);
-    } catch (S3Client.RefusedException permanent) {
+    } catch (S3Client.RequestRefusedException permanent) {
       abort(upload);
       throw permanent;
     } catch (IOException | InterruptedException failure) {

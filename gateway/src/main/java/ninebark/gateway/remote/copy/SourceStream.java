@@ -83,7 +83,7 @@ public final class SourceStream extends InputStream {
           return count;
         }
         endResponse();
-      } catch (S3Client.RefusedException permanent) {
+      } catch (S3Client.RequestRefusedException permanent) {
         throw permanent;
       } catch (IOException broken) {
         endResponse();

@@ -206,7 +206,7 @@ public final class Migration {
       try {
         copier.delete(bucket, version);
         deleted++;
-      } catch (S3Client.RefusedException refused) {
+      } catch (S3Client.RequestRefusedException refused) {
         report.add(Kind.FAILED, bucket.name(), version, refused.getMessage());
       }
     }
@@ -241,7 +241,7 @@ public final class Migration {
         progress.copied(version);
         progress.done(version);
         changes++;
-      } catch (S3Client.RefusedException refused) {
+      } catch (S3Client.RequestRefusedException refused) {
         if (refused.status() == CONFLICT && bucket.isReadThrough()) {
           // A client has read, written or deleted it in the new store meanwhile.
           return changes;

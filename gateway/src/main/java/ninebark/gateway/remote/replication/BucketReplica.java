@@ -15,10 +15,10 @@ import java.util.function.Function;
 import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.events.feed.ComparisonSteps;
-import ninebark.gateway.events.feed.ComparisonSteps.Bookmark;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.events.feed.Consumer;
-import ninebark.gateway.events.feed.RefusedException;
+import ninebark.gateway.events.feed.ResyncSteps;
+import ninebark.gateway.events.feed.ResyncSteps.Cursor;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.AccessControlList;
@@ -37,8 +37,8 @@ import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
-import ninebark.gateway.s3.targets.CopyProgress;
-import ninebark.gateway.s3.targets.FailedCopies;
+import ninebark.gateway.s3.targets.FailedVersions;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
@@ -61,7 +61,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the version as it is now, so retried and late changes are idempotent. Threads: safe.
+ * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the
+ * version as it is now, so retried and late changes are idempotent. Threads: safe.
  */
 final class BucketReplica implements Consumer {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
@@ -88,8 +89,8 @@ final class BucketReplica implements Consumer {
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
 
   /**
-   * New refusals after which a step of a resync is retried later. So a refusal of everything
-   * that ends soon leaves at most so many versions out, with the status FAILED.
+   * New refusals after which a step of a resync is retried later. So a refusal of everything that
+   * ends soon leaves at most so many versions out, with the status FAILED.
    */
   private static final int MAX_NEW_REFUSALS = 100;
 
@@ -112,16 +113,16 @@ final class BucketReplica implements Consumer {
   private final String arn;
   private final ReplicationDocument rules;
   private final Function<ObjectInfo, Headers> encryption;
-  private final S3Client own;
-  private final S3Client other;
+  private final S3Client sourceClient;
+  private final S3Client targetClient;
   private final SourceBucket source;
   private final VersionCopier copier;
   private final DataCipher cipher;
-  private final CopyProgress.Count count;
+  private final ReplicationProgress.Count count;
   private final int parallelCount;
   private final FairSemaphore memory;
   private final Throttle throttle;
-  private final ComparisonSteps steps;
+  private final ResyncSteps steps;
   private final Refusals refusals;
 
   /** True if the target gets the KMS keys of the source. */
@@ -129,8 +130,8 @@ final class BucketReplica implements Consumer {
 
   /**
    * @param encryption returns the headers that give a replica the KMS key of an object
-   * @param own reads the source
-   * @param other writes to the store of the target
+   * @param sourceClient reads the source
+   * @param targetClient writes to the store of the target
    * @param cipher decrypts small objects
    * @param parallelCount the most keys whose versions are replicated at the same time
    * @param memory of all transfers to the place of the target, in KiB
@@ -141,25 +142,25 @@ final class BucketReplica implements Consumer {
       ReplicationTarget target,
       ReplicationDocument rules,
       Function<ObjectInfo, Headers> encryption,
-      S3Client own,
-      S3Client other,
+      S3Client sourceClient,
+      S3Client targetClient,
       DataCipher cipher,
-      CopyProgress.Count count,
+      ReplicationProgress.Count count,
       int parallelCount,
       FairSemaphore memory,
       Throttle throttle,
-      ComparisonSteps steps) {
+      ResyncSteps steps) {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
     this.refusals =
         new Refusals(
-            bucket.name(), new FailedCopies(index, bucket.id(), arn, rules, count.refused()));
+            bucket.name(), new FailedVersions(index, bucket.id(), arn, rules, count.refused()));
     this.getsKeys = target.takesAll();
     this.rules = rules;
     this.encryption = encryption;
-    this.own = own;
-    this.other = other;
+    this.sourceClient = sourceClient;
+    this.targetClient = targetClient;
     this.count = count;
     this.parallelCount = parallelCount;
     this.memory = memory;
@@ -167,7 +168,7 @@ final class BucketReplica implements Consumer {
     this.throttle = throttle;
     this.steps = steps;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
-    this.copier = new VersionCopier(own, other, ReplicaHeader.VALUE, throttle);
+    this.copier = new VersionCopier(sourceClient, targetClient, ReplicaHeader.VALUE, throttle);
   }
 
   @Override
@@ -197,7 +198,7 @@ final class BucketReplica implements Consumer {
   public int receiveAll(List<Change> changes) throws IOException, InterruptedException {
     try {
       return copyChanges(changes);
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (!concernsObject(refused)) {
         throw refused;
       }
@@ -210,13 +211,13 @@ final class BucketReplica implements Consumer {
         }
       }
       // It is sent again, but other keys do not wait for it.
-      throw new RefusedException(refused.getMessage());
+      throw new ChangeRefusedException(refused.getMessage());
     }
   }
 
   /** Returns true if the target works and knows the access key, but refuses one request. */
-  private boolean concernsObject(S3Client.RefusedException refused) {
-    return refused.isOf(other)
+  private boolean concernsObject(S3Client.RequestRefusedException refused) {
+    return refused.isOf(targetClient)
         && (refused.status() == BAD_REQUEST || refused.status() == FORBIDDEN)
         && !SIGNATURE_ERRORS.contains(refused.code());
   }
@@ -248,7 +249,8 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Deletes replicas that arrived late, and whose versions no longer exist. If this process stood still or was cut off, another process has taken over, and has replicated the deletion already.
+   * Deletes replicas that arrived late, and whose versions no longer exist. If this process stood
+   * still or was cut off, another process has taken over, and has replicated the deletion already.
    */
   private void deleteLate(List<VersionName> versions, long beganNanos)
       throws IOException, InterruptedException {
@@ -300,7 +302,8 @@ final class BucketReplica implements Consumer {
       case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
         var info = object.info();
         var rule = rules.ruleFor(arn, info.key().value(), info.tags());
-        // A version of another class may be archived: it must be restored before it can be replicated.
+        // A version of another class may be archived: it must be restored before it can be
+        // replicated.
         boolean canAdd =
             rule.isPresent()
                 && !refusals.contains(info)
@@ -340,9 +343,9 @@ final class BucketReplica implements Consumer {
     throttle.await(archive.length);
     try {
       var target = S3Client.path(source.copy(), first.value());
-      var _ = other.send("PUT", target, ReplicaArchive.HEADERS, archive);
+      var _ = targetClient.send("PUT", target, ReplicaArchive.HEADERS, archive);
       return true;
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       LOG.debug("{} versions are replicated one by one: {}", bucket.name(), refused.getMessage());
       return false;
     }
@@ -380,18 +383,18 @@ final class BucketReplica implements Consumer {
 
   /** Replicates all versions that the target lacks, and the tags, ACLs and locks that differ. */
   @Override
-  public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+  public void resync(List<Gap> gaps) throws IOException, InterruptedException {
     if (steps.isFirst()) {
       LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
     }
-    var from = steps.bookmark();
+    var from = steps.cursor();
     boolean hasAcls = hasAcls();
     var copied = new AtomicLong(from.copiedCount());
     var newRefusals = new AtomicInteger();
     Optional<String> pausedAfter = Optional.empty();
     refusals.beginRecount(from.refusedCount());
     try (var keys = new ParallelKeys(parallelCount)) {
-      var differences = new Differences(own, other, source, from.after());
+      var differences = new Differences(sourceClient, targetClient, source, from.after());
       var together = new ArrayList<VersionName>();
       for (var key = differences.next(); key.isPresent(); key = differences.next()) {
         var result = key.get().result();
@@ -428,12 +431,15 @@ final class BucketReplica implements Consumer {
       keys.finish();
     }
     if (pausedAfter.isPresent()) {
-      steps.pauseAt(new Bookmark(false, pausedAfter.get(), copied.get(), refusals.recounted()));
+      steps.pauseAt(new Cursor(false, pausedAfter.get(), copied.get(), refusals.recounted()));
       return;
     }
     refusals.finishRecount();
     LOG.info(
-        "replication of bucket {} to {}: {} existing versions replicated", bucket.name(), arn, copied);
+        "replication of bucket {} to {}: {} existing versions replicated",
+        bucket.name(),
+        arn,
+        copied);
   }
 
   private boolean hasAcls() throws IOException {
@@ -450,10 +456,10 @@ final class BucketReplica implements Consumer {
       return false;
     }
     var version = new VersionName(change.key(), change.version());
-    var here = find(version).hit().map(ListedVersion::of);
+    var inSource = find(version).hit().map(ListedVersion::of);
     boolean isOther =
-        isOtherObject(here.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
-    if (isOther && here.isPresent()) {
+        isOtherObject(inSource.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
+    if (isOther && inSource.isPresent()) {
       refusals.add(version, OTHER_OBJECT);
     }
     return isOther;
@@ -466,7 +472,7 @@ final class BucketReplica implements Consumer {
         return true;
       }
       refusals.add(version.name(), OTHER_OBJECT);
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (!concernsObject(refused)) {
         throw refused;
       }
@@ -478,13 +484,13 @@ final class BucketReplica implements Consumer {
   /** Returns true if a version would replace an object that was written at the target. */
   private boolean isOtherObject(ListedVersion version) throws IOException, InterruptedException {
     try {
-      var there = head(version);
-      return there
+      var inTarget = head(version);
+      return inTarget
               .header(ReplicationStatus.HEADER)
               .filter(ReplicationStatus.REPLICA::equals)
               .isEmpty()
-          && !there.header("etag").equals(Optional.of("\"" + version.etag() + "\""));
-    } catch (S3Client.RefusedException refused) {
+          && !inTarget.header("etag").equals(Optional.of("\"" + version.etag() + "\""));
+    } catch (S3Client.RequestRefusedException refused) {
       return switch (refused.status()) {
         // A delete marker is nothing to lose.
         case NOT_FOUND, METHOD_NOT_ALLOWED -> false;
@@ -497,7 +503,7 @@ final class BucketReplica implements Consumer {
 
   private S3Client.Response<?> head(ListedVersion version)
       throws IOException, InterruptedException {
-    return other.send(
+    return targetClient.send(
         "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
   }
 
@@ -519,7 +525,7 @@ final class BucketReplica implements Consumer {
       throws IOException, InterruptedException {
     try {
       return copyTogether(versions);
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       // A missing key is about to arrive.
       if (!concernsObject(refused) || refused.code().equals(KMS_KEY_MISSING)) {
         throw refused;
@@ -551,7 +557,7 @@ final class BucketReplica implements Consumer {
       if (found.isPresent() && rules.ruleFor(arn, version.key(), found.get().tags()).isPresent()) {
         try {
           updateAll(found.get(), hasAcls);
-        } catch (S3Client.RefusedException refused) {
+        } catch (S3Client.RequestRefusedException refused) {
           if (!concernsObject(refused)) {
             throw refused;
           }
@@ -566,18 +572,18 @@ final class BucketReplica implements Consumer {
   private void updateAll(ObjectInfo info, boolean hasAcls)
       throws IOException, InterruptedException {
     var version = ListedVersion.of(info);
-    var there = head(version);
-    if (!info.tags().isEmpty() || there.header("x-amz-tagging-count").isPresent()) {
+    var inTarget = head(version);
+    if (!info.tags().isEmpty() || inTarget.header("x-amz-tagging-count").isPresent()) {
       put(info, "tagging=", TagSet.document(info.tags()));
     }
     if (hasAcls && !acl(info).equals(aclThere(version))) {
       setAcl(info);
     }
     if (info.lock().legalHold()
-        && there.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isEmpty()) {
+        && inTarget.header("x-amz-object-lock-legal-hold").filter("ON"::equals).isEmpty()) {
       setLegalHold(info);
     }
-    if (isStronger(info, there)) {
+    if (isStronger(info, inTarget)) {
       setRetention(info, false);
     }
     var _ = succeed(info);
@@ -625,7 +631,7 @@ final class BucketReplica implements Consumer {
     var storageClass = storageClass(info, rules.ruleFor(arn, info.key().value(), info.tags()));
     try {
       return send(version, access.and(encryption.apply(info)), storageClass);
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       // If KMS keys are replicated, this key will arrive.
       if (getsKeys || !refused.code().equals(KMS_KEY_MISSING)) {
         throw refused;
@@ -648,12 +654,12 @@ final class BucketReplica implements Consumer {
       copyWithin(version, access.and(storageClass));
       count.add(version.bytes());
       return true;
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.code().equals("InvalidStorageClass") && storageClass.count() > 0) {
         // The target has no such class.
         return send(version, access, Headers.EMPTY);
       }
-      if (refused.isOf(other)) {
+      if (refused.isOf(targetClient)) {
         if (refused.code().equals(IS_THERE)) {
           return true;
         }
@@ -685,8 +691,8 @@ final class BucketReplica implements Consumer {
     }
     var target = source.copyTarget(listed(key, id, Instant.EPOCH), "");
     try {
-      var _ = other.send("DELETE", target, ReplicaHeader.VALUE, BodyHandlers.discarding());
-    } catch (S3Client.RefusedException refused) {
+      var _ = targetClient.send("DELETE", target, ReplicaHeader.VALUE, BodyHandlers.discarding());
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
       }
@@ -697,12 +703,15 @@ final class BucketReplica implements Consumer {
         return false;
       }
       // It was locked, which a user with the right to do so has overridden here.
-      var _ = other.send("DELETE", target, OVERRIDING_LOCKS, BodyHandlers.discarding());
+      var _ = targetClient.send("DELETE", target, OVERRIDING_LOCKS, BodyHandlers.discarding());
     }
     return true;
   }
 
-  /** Replicates the tags, the ACL, the retention or the legal hold of a version. The last writer wins, which here is the site whose change arrives last. */
+  /**
+   * Replicates the tags, the ACL, the retention or the legal hold of a version. The last writer
+   * wins, which here is the site whose change arrives last.
+   */
   private boolean update(Change change) throws IOException, InterruptedException {
     var version = new VersionName(change.key(), change.version());
     var found = find(version).hit();
@@ -722,7 +731,7 @@ final class BucketReplica implements Consumer {
         info = find(version).hit().orElse(now.get());
         update(change, info);
       }
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != NOT_FOUND) {
         throw refused;
       }
@@ -753,7 +762,7 @@ final class BucketReplica implements Consumer {
 
   private AccessControlList aclThere(ListedVersion version)
       throws IOException, InterruptedException {
-    return AccessControlList.parse(other.document(source.copyTarget(version, "acl=")));
+    return AccessControlList.parse(targetClient.document(source.copyTarget(version, "acl=")));
   }
 
   private void setAcl(ObjectInfo info) throws IOException, InterruptedException {
@@ -776,7 +785,8 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Returns true if a version is retained for longer than its replica, or as long and more strictly.
+   * Returns true if a version is retained for longer than its replica, or as long and more
+   * strictly.
    */
   private static boolean isStronger(ObjectInfo info, S3Client.Response<?> copy) {
     var until = retainedUntil(copy);
@@ -805,15 +815,15 @@ final class BucketReplica implements Consumer {
     var version = ListedVersion.of(info);
     var target = source.copyTarget(version, "retention=");
     try {
-      var _ = other.send("PUT", target, ReplicaHeader.VALUE, document);
-    } catch (S3Client.RefusedException refused) {
+      var _ = targetClient.send("PUT", target, ReplicaHeader.VALUE, document);
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != FORBIDDEN) {
         throw refused;
       }
-      var there = head(version);
-      if (!isCompliance(there) && (mayShorten || isStronger(info, there))) {
-        var _ = other.send("PUT", target, OVERRIDING_LOCKS, document);
-      } else if (isStronger(info, there)) {
+      var inTarget = head(version);
+      if (!isCompliance(inTarget) && (mayShorten || isStronger(info, inTarget))) {
+        var _ = targetClient.send("PUT", target, OVERRIDING_LOCKS, document);
+      } else if (isStronger(info, inTarget)) {
         throw refused;
       }
     }
@@ -831,6 +841,6 @@ final class BucketReplica implements Consumer {
   private void put(ObjectInfo info, String setting, XmlWriter document)
       throws IOException, InterruptedException {
     var target = source.copyTarget(ListedVersion.of(info), setting);
-    var _ = other.send("PUT", target, ReplicaHeader.VALUE, document.bytes());
+    var _ = targetClient.send("PUT", target, ReplicaHeader.VALUE, document.bytes());
   }
 }

@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.events.feed.Consumer;
-import ninebark.gateway.events.feed.RefusedException;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
 
 /**
- * Throttles the replication of a backlog while clients are busy. A backlog is throttled only while it is replicated {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads: safe.
+ * Throttles the replication of a backlog while clients are busy. A backlog is throttled only while
+ * it is replicated {@link #SPEED_UP} times as fast as it was written, so it always ends. Threads:
+ * safe.
  */
 final class CatchUp {
   private static final int SPEED_UP = 3;
@@ -181,7 +183,7 @@ final class CatchUp {
       try {
         return consumer.receiveAll(changes);
       } catch (IOException failure) {
-        if (!(failure instanceof RefusedException)) {
+        if (!(failure instanceof ChangeRefusedException)) {
           // The time without the target need not be made up for.
           forget(recipient);
         }
@@ -190,8 +192,8 @@ final class CatchUp {
     }
 
     @Override
-    public void miss(List<Gap> gaps) throws IOException, InterruptedException {
-      consumer.miss(gaps);
+    public void resync(List<Gap> gaps) throws IOException, InterruptedException {
+      consumer.resync(gaps);
     }
   }
 }

@@ -3,7 +3,7 @@ package ninebark.gateway.remote.replication;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
-import ninebark.gateway.s3.targets.FailedCopies;
+import ninebark.gateway.s3.targets.FailedVersions;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
@@ -12,25 +12,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs, marks and counts the versions of a bucket that are not replicated to a target. Threads: safe.
+ * Logs, marks and counts the versions of a bucket that are not replicated to a target. Threads:
+ * safe.
  */
 final class Refusals {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
 
   private final BucketName bucket;
-  private final FailedCopies failed;
+  private final FailedVersions failed;
 
   /** The refused versions that the current resync has found. */
   private final LongAdder recounted = new LongAdder();
 
-  Refusals(BucketName bucket, FailedCopies failed) {
+  Refusals(BucketName bucket, FailedVersions failed) {
     this.bucket = bucket;
     this.failed = failed;
   }
 
   /**
-   * Gives a version the status FAILED until it is replicated. A delete marker has no status, so each
-   * call counts the marker.
+   * Gives a version the status FAILED until it is replicated. A delete marker has no status, so
+   * each call counts the marker.
    *
    * @return true if the version has got that status now
    */

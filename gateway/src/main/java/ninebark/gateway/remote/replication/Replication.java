@@ -15,10 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.events.feed.ComparisonSteps;
 import ninebark.gateway.events.feed.Consumer;
 import ninebark.gateway.events.feed.ConsumerState;
 import ninebark.gateway.events.feed.Consumers;
+import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.request.ReplicaHeader;
@@ -53,7 +53,9 @@ public final class Replication implements Consumers {
   private static final String HEALTH = "/minio/health/live";
   private static final int MEASUREMENTS = 3;
 
-  /** Keys whose versions are replicated to a near store at the same time; more would slow clients. */
+  /**
+   * Keys whose versions are replicated to a near store at the same time; more would slow clients.
+   */
   private static final int MIN_PARALLEL = 8;
 
   /** The same for a distant store, where each transfer mostly waits. */
@@ -62,7 +64,9 @@ public final class Replication implements Consumers {
   /** Memory for versions that are being sent to one place. The smallest heap has 128 MiB. */
   private static final int MEMORY_KIB = 24 << 10;
 
-  /** Few, because changes that were not replicated are sent again anyway, and the status says so. */
+  /**
+   * Few, because changes that were not replicated are sent again anyway, and the status says so.
+   */
   private static final int ATTEMPTS = 2;
 
   /** Time until a response begins, which includes the transfer of a large object. */
@@ -79,12 +83,12 @@ public final class Replication implements Consumers {
         }
 
         @Override
-        public void miss(List<Gap> gaps) {}
+        public void resync(List<Gap> gaps) {}
       };
 
   private final Index index;
   private final ReplicationTargets targets;
-  private final S3Client own;
+  private final S3Client sourceClient;
 
   /** By place and access key, because each has a thread and sockets. */
   private final Map<List<String>, Connection> connections = new ConcurrentHashMap<>();
@@ -96,7 +100,7 @@ public final class Replication implements Consumers {
   private final Map<String, FairSemaphore> memory = new ConcurrentHashMap<>();
 
   private final SettingsBackup settings;
-  private final CopiedSettings copiedSettings;
+  private final SettingsReplication settingsReplication;
   private final DataCipher cipher;
   private final CatchUp catchUp;
 
@@ -132,7 +136,7 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * @param own reads the objects of the source
+   * @param sourceClient reads the objects of the source
    * @param settings writes users and settings to backups
    * @param cipher decrypts small objects, and encrypts backups
    * @param traffic counts all requests to this process
@@ -140,34 +144,36 @@ public final class Replication implements Consumers {
   public Replication(
       Index index,
       ReplicationTargets targets,
-      S3Client own,
+      S3Client sourceClient,
       SettingsBackup settings,
       DataCipher cipher,
       ClientTraffic traffic) {
     this.catchUp =
         new CatchUp(
-            () -> traffic.requestCount() - own.responseCount(),
+            () -> traffic.requestCount() - sourceClient.responseCount(),
             InstantSource.system(),
             System::nanoTime,
             Runtime.getRuntime().availableProcessors());
     this.index = index;
     this.targets = targets;
-    this.own = own;
+    this.sourceClient = sourceClient;
     this.settings = settings;
-    this.copiedSettings = new CopiedSettings(index);
+    this.settingsReplication = new SettingsReplication(index);
     this.cipher = cipher;
   }
 
   /**
    * Replicates changed settings of a bucket, to a backup also changed users.
    *
-   * @return false if the next time should not follow soon: the target does not respond, or costs money for each request
+   * @return false if the next time should not follow soon: the target does not respond, or costs
+   *     money for each request
    */
   boolean copySettings(Bucket bucket, ReplicationTarget target) throws InterruptedException {
     try {
       switch (target.form()) {
         case Form.Replica() -> {
-          copiedSettings.copy(bucket, target, connect(target).client.actingFor(bucket.owner()));
+          settingsReplication.copy(
+              bucket, target, connect(target).client.actingFor(bucket.owner()));
           return true;
         }
         case Form.Backup form -> {
@@ -196,7 +202,7 @@ public final class Replication implements Consumers {
   Optional<Instant> completeUntil(Bucket bucket, ReplicationTarget target, Instant now)
       throws IOException {
     var copies = ConsumerState.of(bucket, target.arn()::equals, List.of(), index, now);
-    long settings = CopiedSettings.missing(index, bucket, target.arn()).waiting();
+    long settings = SettingsReplication.missing(index, bucket, target.arn()).waiting();
     return copies.stream().allMatch(copy -> copy.waiting().isPresent())
         ? Optional.of(
             copies.stream().allMatch(copy -> copy.waiting().get() == 0) && settings == 0
@@ -215,7 +221,8 @@ public final class Replication implements Consumers {
     try (var client = client(target, 1, REPORT_TIMEOUT)) {
       var _ = client.send("PUT", report, Headers.EMPTY, new byte[0]);
     } catch (IOException unreachable) {
-      // The status shows that replication fails. Without the right to report, the others still work.
+      // The status shows that replication fails. Without the right to report, the others still
+      // work.
       LOG.debug("{}: got no report", target.endpoint(), unreachable);
     }
   }
@@ -267,13 +274,13 @@ public final class Replication implements Consumers {
   }
 
   @Override
-  public Optional<String> storeOfCopy(String name) {
+  public Optional<String> targetStore(String name) {
     // The ARN of a target ends with its bucket.
     return Optional.of(name.substring(0, name.lastIndexOf(':')));
   }
 
   @Override
-  public Consumer find(ChangeFeed feed, String name, ComparisonSteps steps) throws IOException {
+  public Consumer find(ChangeFeed feed, String name, ResyncSteps steps) throws IOException {
     var bucket = feed.bucket();
     var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));
     if (rules.isEmpty()) {
@@ -286,7 +293,7 @@ public final class Replication implements Consumers {
     var document = ReplicationDocument.KIND.parser().apply(rules.get());
     try {
       var connection = connect(target);
-      var owner = own.actingFor(bucket.owner());
+      var owner = sourceClient.actingFor(bucket.owner());
       var buffers = memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB));
       var consumer =
           switch (target.form()) {
@@ -406,7 +413,7 @@ public final class Replication implements Consumers {
       try {
         var _ = client.document(path + "?versioning=");
         hasVersions = hasVersions(client, target.bucket());
-      } catch (S3Client.RefusedException missing) {
+      } catch (S3Client.RequestRefusedException missing) {
         if (missing.status() != NOT_FOUND) {
           throw missing;
         }
@@ -434,9 +441,12 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * Creates the bucket of a target with versioning, unless the target's store has it, and replicates its settings.
+   * Creates the bucket of a target with versioning, unless the target's store has it, and
+   * replicates its settings.
    *
-   * @param allowsOwnSettings false to refuse a bucket of the target that has settings of its own: it may be left from a deleted one, whose policy or lifecycle rules would apply to the new objects
+   * @param allowsOwnSettings false to refuse a bucket of the target that has settings of its own:
+   *     it may be left from a deleted one, whose policy or lifecycle rules would apply to the new
+   *     objects
    * @return a sentence about each setting that stays different at the target
    */
   List<String> createBucket(Bucket bucket, ReplicationTarget target, boolean allowsOwnSettings)
@@ -448,7 +458,7 @@ public final class Replication implements Consumers {
         // Unlike HEAD, it has a response that says why it fails.
         var _ = client.document(path + "?versioning=");
         requireOther(client, bucket, target.bucket());
-      } catch (S3Client.RefusedException missing) {
+      } catch (S3Client.RequestRefusedException missing) {
         if (missing.status() != NOT_FOUND) {
           throw missing;
         }
@@ -467,13 +477,13 @@ public final class Replication implements Consumers {
       var later =
           isNew || allowsOwnSettings || bucket.documents().contains(DocumentName.SHARED)
               ? List.<String>of()
-              : copiedSettings.sendUnlessLater(bucket, target, client);
+              : settingsReplication.sendUnlessLater(bucket, target, client);
       if (!later.isEmpty()) {
         throw new IOException(
             "the other site has a bucket of this name with settings of its own (%s): delete it, or accept them with 'ninebark replicate start'"
                 .formatted(String.join(", ", later)));
       }
-      var merged = copiedSettings.copyAll(bucket, target, client);
+      var merged = settingsReplication.copyAll(bucket, target, client);
       return Stream.concat(
               merged.refused().entrySet().stream()
                   .map(each -> each.getKey() + ": " + each.getValue()),
@@ -508,7 +518,7 @@ public final class Replication implements Consumers {
     try {
       var upload = path + "/replication-test?uploadId=none";
       var _ = client.send("DELETE", upload, ReplicaHeader.VALUE, BodyHandlers.discarding());
-    } catch (S3Client.RefusedException refused) {
+    } catch (S3Client.RequestRefusedException refused) {
       if (refused.status() != NOT_FOUND) {
         throw refused;
       }
@@ -518,6 +528,6 @@ public final class Replication implements Consumers {
   @Override
   public void close() {
     connections.values().forEach(Connection::close);
-    own.close();
+    sourceClient.close();
   }
 }

@@ -16,11 +16,11 @@ public interface ObjectKeys {
    *     key from its creation to its deletion; rotation does not change them.
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record ObjectKey(String arn, byte[] secret) {
+  record EncryptionKey(String arn, byte[] secret) {
     /** Omits the secret. */
     @Override
     public String toString() {
-      return "ObjectKey[" + arn + "]";
+      return "EncryptionKey[" + arn + "]";
     }
   }
 
@@ -33,7 +33,7 @@ public interface ObjectKeys {
    * @throws ninebark.gateway.http.error.S3Exception {@code AccessDenied}, {@code
    *     KMS.NotFoundException}, {@code KMS.DisabledException}, {@code KMS.KMSInvalidStateException}
    */
-  ObjectKey forWriting(S3Request request, String requested) throws IOException;
+  EncryptionKey forWriting(S3Request request, String requested) throws IOException;
 
   /**
    * Returns the key of an object that a request reads. The principal needs {@code kms:Decrypt}.
@@ -41,5 +41,5 @@ public interface ObjectKeys {
    * @param arn the key of the object
    * @throws ninebark.gateway.http.error.S3Exception as {@link #forWriting}
    */
-  ObjectKey forReading(S3Request request, String arn) throws IOException;
+  EncryptionKey forReading(S3Request request, String arn) throws IOException;
 }

@@ -16,7 +16,8 @@ import ninebark.metadata.ObjectLock;
 import ninebark.metadata.VersionId;
 
 /**
- * Small versions and delete markers that one store sends to another in one request. It is an archive that the target extracts. Threads: one.
+ * Small versions and delete markers that one store sends to another in one request. It is an
+ * archive that the target extracts. Threads: one.
  */
 public final class ReplicaArchive {
   /** Most versions in an archive; the index commits as many together. */

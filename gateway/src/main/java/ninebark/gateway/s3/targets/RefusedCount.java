@@ -1,8 +1,8 @@
 package ninebark.gateway.s3.targets;
 
 /**
- * The number of a bucket's versions that cannot be replicated to a target. The background leader saves
- * the number in the index, and the next leader goes on from there. Threads: safe.
+ * The number of a bucket's versions that cannot be replicated to a target. The background leader
+ * saves the number in the index, and the next leader goes on from there. Threads: safe.
  */
 public final class RefusedCount {
   private long count;

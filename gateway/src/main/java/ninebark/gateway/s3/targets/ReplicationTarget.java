@@ -52,7 +52,8 @@ public record ReplicationTarget(
   }
 
   /**
-   * Returns the place of all buckets that are replicated together: the address of a second site, or the folder of a backup.
+   * Returns the place of all buckets that are replicated together: the address of a second site, or
+   * the folder of a backup.
    */
   public String place() {
     return switch (form) {

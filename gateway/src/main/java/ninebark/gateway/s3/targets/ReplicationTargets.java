@@ -38,7 +38,7 @@ public final class ReplicationTargets {
   private final SecretBox secrets;
   private final UnaryOperator<String> kmsKeyNames;
   private volatile Test test = (_, target) -> target;
-  private volatile CopyProgress progress = new CopyProgress(Instant.EPOCH, List::of);
+  private volatile ReplicationProgress progress = new ReplicationProgress(Instant.EPOCH, List::of);
 
   /** Tests a target before it is added. */
   public interface Test {
@@ -64,12 +64,12 @@ public final class ReplicationTargets {
     test = added;
   }
 
-  public void setProgress(CopyProgress made) {
+  public void setProgress(ReplicationProgress made) {
     progress = made;
   }
 
   /** Returns what this process has replicated. */
-  public CopyProgress progress() {
+  public ReplicationProgress progress() {
     return progress;
   }
 

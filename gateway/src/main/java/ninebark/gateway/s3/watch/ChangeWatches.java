@@ -265,7 +265,7 @@ public final class ChangeWatches implements AutoCloseable {
       return isHidden ? change.withoutDetail() : change;
     }
 
-    /** Reports that changes of a feed until this one are no longer kept. */
+    /** Reports that changes of a feed up to this number are no longer kept. */
     private void missed(ChangeFeed feed, long last) throws IOException {
       position = position.at(feed, last);
       send(EventRecord.missedLine(position()));

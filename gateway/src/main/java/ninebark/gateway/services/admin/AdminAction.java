@@ -1,6 +1,6 @@
 package ninebark.gateway.services.admin;
 
-/** The rights that admin pages require, as policies name them. Each page requires one. */
+/** The rights that admin endpoints require, as policies name them. Each endpoint requires one. */
 public enum AdminAction {
   /** Reads the state of disks, nodes, index and background work. */
   GET_STATUS("GetStatus"),

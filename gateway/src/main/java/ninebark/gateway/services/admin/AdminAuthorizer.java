@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates and authorizes requests to admin pages. They are signed with Signature Version 4
- * for the service {@code ninebark}, and the policies of the principal must allow the action of the
- * page. Only the account that owns the store has such rights.
+ * Authenticates and authorizes requests to admin endpoints. They are signed with Signature Version
+ * 4 for the service {@code ninebark}, and the policies of the principal must allow the action of
+ * the endpoint. Only the account that owns the store has such rights.
  *
  * <p>Threads: safe.
  */
@@ -37,7 +37,8 @@ public final class AdminAuthorizer {
   public static final String SERVICE = "ninebark";
 
   /**
-   * Header of commands: the id of this process, a dot, and a text that no other command has. So a recorded command can be replayed neither here nor at another gateway. The signature covers the
+   * Header of commands: the id of this process, a dot, and a text that no other command has. So a
+   * recorded command can be replayed neither here nor at another gateway. The signature covers the
    * header, because it covers all {@code x-amz-*} headers.
    */
   public static final String COMMAND_HEADER = "x-amz-ninebark-command";
@@ -85,7 +86,8 @@ public final class AdminAuthorizer {
    * @throws ninebark.gateway.http.error.S3Exception if the request is refused
    * @throws IOException if the index does not respond; only root users need no index
    */
-  Accepted authorize(Exchange exchange, QueryParameters query, AdminPage page) throws IOException {
+  Accepted authorize(Exchange exchange, QueryParameters query, AdminEndpoint endpoint)
+      throws IOException {
     if (!exchange.headers().has("authorization")) {
       throw S3Error.ACCESS_DENIED.because(
           "The request is not signed. Use the command 'ninebark', or sign with Signature Version 4"
@@ -100,11 +102,15 @@ public final class AdminAuthorizer {
     }
     if (!verified.principal().account().equals(owner)) {
       throw denied(
-          verified.principal(), page.action(), "because the store belongs to another account");
+          verified.principal(), endpoint.action(), "because the store belongs to another account");
     }
     requireRight(
-        page.action(), verified.principal(), exchange.headers(), origin(exchange, verified), now);
-    if (page.isPost()) {
+        endpoint.action(),
+        verified.principal(),
+        exchange.headers(),
+        origin(exchange, verified),
+        now);
+    if (endpoint.isPost()) {
       requireFirstUse(exchange.headers().first(COMMAND_HEADER).orElse(""), now);
     }
     return new Accepted(verified.principal(), bodyHash);

@@ -10,7 +10,7 @@ import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Writes the records that admin pages serve as JSON, and reads them in the command line.
+ * Writes the records that admin endpoints serve as JSON, and reads them in the command line.
  *
  * <p>The names of the record components are the names of the JSON fields. They carry their unit;
  * times are ISO 8601. An empty {@code Optional} is left out. A reader ignores fields that it does

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the admin listener. {@code /health/live} and {@code /health/ready} (as text, or as JSON if
  * the client accepts nothing else) are open, {@code /metrics} requires a bearer token, and the
- * pages of other modules a signature. Threads: safe.
+ * endpoints of other modules a signature. Threads: safe.
  */
 public final class AdminServer implements HttpService {
   private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
@@ -66,7 +66,7 @@ public final class AdminServer implements HttpService {
   private static final String BEARER = "Bearer ";
 
   private final Monitoring monitoring;
-  private final Optional<ProtectedPages> pages;
+  private final Optional<ProtectedEndpoints> endpoints;
 
   /**
    * The health and the metrics of a process.
@@ -90,27 +90,27 @@ public final class AdminServer implements HttpService {
   }
 
   /**
-   * Further pages by path, and who may use them.
+   * Further endpoints by path, and who may use them.
    *
    * @param audit gets changes and denied requests
    */
-  public record ProtectedPages(
-      AdminAuthorizer authorizer, Map<String, AdminPage> pages, AuditLog audit) {
-    public ProtectedPages {
-      pages = Map.copyOf(pages);
+  public record ProtectedEndpoints(
+      AdminAuthorizer authorizer, Map<String, AdminEndpoint> endpoints, AuditLog audit) {
+    public ProtectedEndpoints {
+      endpoints = Map.copyOf(endpoints);
     }
   }
 
-  private AdminServer(Monitoring monitoring, Optional<ProtectedPages> pages) {
+  private AdminServer(Monitoring monitoring, Optional<ProtectedEndpoints> endpoints) {
     this.monitoring = monitoring;
-    this.pages = pages;
+    this.endpoints = endpoints;
   }
 
   /**
    * Starts to serve.
    *
    * @param certificates for HTTPS; empty for plain HTTP
-   * @param pages empty for a process without a gateway
+   * @param endpoints empty for a process without a gateway
    * @param front serves the web console in front of this service
    */
   public static HttpServer start(
@@ -118,7 +118,7 @@ public final class AdminServer implements HttpService {
       HttpConfig config,
       Optional<ServerCertificates> certificates,
       Monitoring monitoring,
-      Optional<ProtectedPages> pages,
+      Optional<ProtectedEndpoints> endpoints,
       UnaryOperator<HttpService> front)
       throws IOException {
     return HttpServer.start(
@@ -127,7 +127,7 @@ public final class AdminServer implements HttpService {
         config,
         new ClientMemory(CLIENT_BYTES),
         certificates,
-        front.apply(new AdminServer(monitoring, pages)));
+        front.apply(new AdminServer(monitoring, endpoints)));
   }
 
   @Override
@@ -146,9 +146,9 @@ public final class AdminServer implements HttpService {
 
   private void handle(Exchange exchange) {
     var path = exchange.target().path();
-    var page = pages.flatMap(all -> Optional.ofNullable(all.pages.get(path)));
-    if (page.isPresent()) {
-      handle(exchange, pages.orElseThrow(), page.get());
+    var endpoint = endpoints.flatMap(all -> Optional.ofNullable(all.endpoints.get(path)));
+    if (endpoint.isPresent()) {
+      handle(exchange, endpoints.orElseThrow(), endpoint.get());
       return;
     }
     boolean exists =
@@ -175,7 +175,7 @@ public final class AdminServer implements HttpService {
 
   private void respondLive(Exchange exchange) {
     var headers = Headers.builder().add("content-type", TEXT);
-    pages.ifPresent(all -> headers.add(PROCESS_HEADER, all.authorizer.processId()));
+    endpoints.ifPresent(all -> headers.add(PROCESS_HEADER, all.authorizer.processId()));
     if (isOnThisMachine(exchange)) {
       headers.add(
           DATA_HEADER,
@@ -212,24 +212,25 @@ public final class AdminServer implements HttpService {
             .getBytes(StandardCharsets.UTF_8));
   }
 
-  private static void handle(Exchange exchange, ProtectedPages pages, AdminPage page) {
-    if (page.isPost() ? !exchange.method().equals("POST") : !isRead(exchange)) {
-      methodNotAllowed(exchange, page.isPost() ? "POST" : "GET, HEAD");
+  private static void handle(
+      Exchange exchange, ProtectedEndpoints endpoints, AdminEndpoint endpoint) {
+    if (endpoint.isPost() ? !exchange.method().equals("POST") : !isRead(exchange)) {
+      methodNotAllowed(exchange, endpoint.isPost() ? "POST" : "GET, HEAD");
       return;
     }
-    AdminPage.Response response;
+    AdminEndpoint.Response response;
     var call = new AuditedCall();
     try {
-      response = response(exchange, pages.authorizer, page, call);
+      response = response(exchange, endpoints.authorizer, endpoint, call);
     } catch (S3Exception refused) {
       call.setError(refused.error().code());
-      response = AdminPage.Response.error(refused.error().status(), refused.message());
+      response = AdminEndpoint.Response.error(refused.error().status(), refused.message());
     } catch (IOException unavailable) {
       response =
-          AdminPage.Response.error(503, "not available now: " + Failures.describe(unavailable));
+          AdminEndpoint.Response.error(503, "not available now: " + Failures.describe(unavailable));
     }
     var requestId = RequestIds.next();
-    audit(exchange, page, call, requestId, response.status()).ifPresent(pages.audit::add);
+    audit(exchange, endpoint, call, requestId, response.status()).ifPresent(endpoints.audit::add);
     exchange.respond(
         new ResponseHead(
             response.status(),
@@ -242,9 +243,9 @@ public final class AdminServer implements HttpService {
 
   /** Returns the event for the audit log, if the request belongs there. */
   private static Optional<AuditEvent> audit(
-      Exchange exchange, AdminPage page, AuditedCall call, String requestId, int status) {
-    boolean isSecret = page.action() == AdminAction.EXPORT_IDENTITIES;
-    return AuditRules.decision(page.isPost() || isSecret, status, call.error())
+      Exchange exchange, AdminEndpoint endpoint, AuditedCall call, String requestId, int status) {
+    boolean isSecret = endpoint.action() == AdminAction.EXPORT_IDENTITIES;
+    return AuditRules.decision(endpoint.isPost() || isSecret, status, call.error())
         .map(
             decision ->
                 AuditEvent.of(
@@ -253,7 +254,7 @@ public final class AdminServer implements HttpService {
                     call.principal(),
                     AdminAuthorizer.SERVICE + ":" + exchange.target().path().substring(1),
                     "",
-                    // Pages get secrets in the body only.
+                    // Endpoints get secrets in the body only.
                     AuditRules.all(
                         QueryParameters.parse(exchange.target().query(), MAX_QUERY_PARAMETERS)),
                     decision,
@@ -261,8 +262,8 @@ public final class AdminServer implements HttpService {
                     call.error()));
   }
 
-  private static AdminPage.Response response(
-      Exchange exchange, AdminAuthorizer authorizer, AdminPage page, AuditedCall call)
+  private static AdminEndpoint.Response response(
+      Exchange exchange, AdminAuthorizer authorizer, AdminEndpoint endpoint, AuditedCall call)
       throws IOException {
     // Bounds the requests with unknown keys, each of which reads the index.
     if (!exchange.admit()) {
@@ -271,7 +272,7 @@ public final class AdminServer implements HttpService {
     var query =
         QueryParameters.parse(exchange.target().query(), MAX_QUERY_PARAMETERS)
             .orElseThrow(S3Error.INVALID_URI::exception);
-    var accepted = authorizer.authorize(exchange, query, page);
+    var accepted = authorizer.authorize(exchange, query, endpoint);
     call.setPrincipal(accepted.principal());
     var client = accepted.principal().client();
     exchange.chargeToUser(client.account(), client.user());
@@ -279,7 +280,7 @@ public final class AdminServer implements HttpService {
     if (!Sha256.hex(body).equals(accepted.bodyHash())) {
       throw S3Error.CONTENT_SHA256_MISMATCH.exception();
     }
-    if (page.isPost()) {
+    if (endpoint.isPost()) {
       LOG.info(
           "{} by {} with access key {}",
           exchange.target().path(),
@@ -288,14 +289,14 @@ public final class AdminServer implements HttpService {
     }
     var document =
         PercentCoding.utf8(ByteBuffer.wrap(body)).orElseThrow(S3Error.INVALID_REQUEST::exception);
-    return page.handler().handle(new AdminPage.Request(query, document));
+    return endpoint.handler().handle(new AdminEndpoint.Request(query, document));
   }
 
   private static byte[] body(Exchange exchange) throws IOException {
     var bytes = new ByteArrayOutputStream();
     var source = exchange.body();
     for (var piece = source.next(); piece.hasRemaining(); piece = source.next()) {
-      if (bytes.size() + piece.remaining() > AdminPage.MAX_DOCUMENT_BYTES) {
+      if (bytes.size() + piece.remaining() > AdminEndpoint.MAX_DOCUMENT_BYTES) {
         throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception();
       }
       if (!exchange.reserve(piece.remaining())) {

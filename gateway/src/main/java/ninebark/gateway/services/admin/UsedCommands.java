@@ -7,7 +7,8 @@ import java.util.Map;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 
 /**
- * The ids of recent commands, kept as long as their signatures are valid. So a command that was recorded on the network cannot be replayed. Threads: safe.
+ * The ids of recent commands, kept as long as their signatures are valid. So a command that was
+ * recorded on the network cannot be replayed. Threads: safe.
  */
 final class UsedCommands {
   /** Bounds the memory. An operator sends a few commands in this time. */

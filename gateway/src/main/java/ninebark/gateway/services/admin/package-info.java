@@ -1,5 +1,5 @@
 /**
- * HTTP listener for operators: health, metrics and admin pages. Must not know operations of S3.
+ * HTTP listener for operators: health, metrics and admin endpoints. Must not know operations of S3.
  *
  * <p>{@link ninebark.gateway.services.admin.AdminAction} is the table of all rights.
  */

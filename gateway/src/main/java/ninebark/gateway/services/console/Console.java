@@ -262,7 +262,7 @@ public final class Console implements HttpService {
    * A person who is logged in.
    *
    * @param user ARN
-   * @param ownsStore true if admin pages may be allowed
+   * @param ownsStore true if admin endpoints may be allowed
    * @param port of the S3 listener
    */
   private record View(

@@ -61,12 +61,12 @@ public final class KmsKeys implements ObjectKeys {
   }
 
   @Override
-  public ObjectKey forWriting(S3Request request, String requested) throws IOException {
+  public EncryptionKey forWriting(S3Request request, String requested) throws IOException {
     return authorized(request, requested, "kms:GenerateDataKey");
   }
 
   @Override
-  public ObjectKey forReading(S3Request request, String arn) throws IOException {
+  public EncryptionKey forReading(S3Request request, String arn) throws IOException {
     return authorized(request, arn, "kms:Decrypt");
   }
 
@@ -80,7 +80,7 @@ public final class KmsKeys implements ObjectKeys {
     return isDefault ? S3_ALIAS : arn;
   }
 
-  private ObjectKey authorized(S3Request request, String requested, String action)
+  private EncryptionKey authorized(S3Request request, String requested, String action)
       throws IOException {
     if (request.principal() instanceof Principal.Anonymous) {
       throw S3Error.ACCESS_DENIED.because("Requests for objects with a KMS key must be signed.");
@@ -164,14 +164,14 @@ public final class KmsKeys implements ObjectKeys {
     return identities;
   }
 
-  private ObjectKey usable(KmsKey key) {
+  private EncryptionKey usable(KmsKey key) {
     if (key.deletion.isPresent()) {
       throw S3Error.KMS_INVALID_STATE.because(key.arn + " is pending deletion.");
     }
     if (!key.enabled) {
       throw S3Error.KMS_DISABLED.because(key.arn + " is disabled.");
     }
-    return new ObjectKey(key.arn, factory.open(key.sealedObjectSecret));
+    return new EncryptionKey(key.arn, factory.open(key.sealedObjectSecret));
   }
 
   private void authorize(S3Request request, KmsKey key, String action) {

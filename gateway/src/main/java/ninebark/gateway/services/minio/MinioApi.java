@@ -18,8 +18,8 @@ import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
+import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTargets;
-import ninebark.gateway.s3.targets.SharedSettings;
 import ninebark.gateway.services.iam.IamApi;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
 import ninebark.metadata.Index;
@@ -80,7 +80,7 @@ public final class MinioApi {
       SecretBox secrets,
       Index index,
       ReplicationTargets targets,
-      SharedSettings settings) {
+      ReplicatedSettings settings) {
     this.identities = identities;
     this.verifier = new SignatureVerifier(identities, Optional.empty());
     var all = new HashMap<String, Endpoint>();

@@ -11,9 +11,9 @@ import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.targets.Arrival;
 import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
-import ninebark.gateway.s3.targets.SharedSettings;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
@@ -26,9 +26,10 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The calls behind {@code mc replicate} and {@code mc admin bucket remote}, which name the buckets of other stores to which objects are replicated. Threads: safe.
+ * The calls behind {@code mc replicate} and {@code mc admin bucket remote}, which name the buckets
+ * of other stores to which objects are replicated. Threads: safe.
  */
-record ReplicationEndpoints(Index index, ReplicationTargets targets, SharedSettings settings) {
+record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedSettings settings) {
   /** The call by which another Ninebark replicates changed settings of a bucket to this store. */
   static final String MERGE = "ninebark-merge-settings";
 
@@ -71,9 +72,9 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, SharedSetti
   private S3Response merge(MinioCall call) throws IOException {
     // Policies and access control lists are rights, as those of identities are.
     call.authorize(AdminAction.IMPORT_IDENTITIES);
-    SharedSettings.Settings others;
+    ReplicatedSettings.Settings others;
     try {
-      others = AdminJson.read(new String(call.body(), UTF_8), SharedSettings.Settings.class);
+      others = AdminJson.read(new String(call.body(), UTF_8), ReplicatedSettings.Settings.class);
     } catch (JacksonException malformed) {
       throw MinioCall.invalid("The settings are not valid.");
     }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import ninebark.gateway.events.feed.RefusedException;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,7 +78,7 @@ class AwsServiceTest {
         200, ACCEPTED + "<BatchResultErrorEntry><Message>busy</Message></BatchResultErrorEntry>");
 
     assertThatThrownBy(() -> queue.sendAll(MESSAGES))
-        .isInstanceOf(RefusedException.class)
+        .isInstanceOf(ChangeRefusedException.class)
         .hasMessageContaining("busy");
   }
 
@@ -87,6 +87,6 @@ class AwsServiceTest {
   void a_server_without_batches_refuses_them() {
     respond(400, "<Error><Message>unknown action</Message></Error>");
 
-    assertThatThrownBy(() -> queue.sendAll(MESSAGES)).isInstanceOf(RefusedException.class);
+    assertThatThrownBy(() -> queue.sendAll(MESSAGES)).isInstanceOf(ChangeRefusedException.class);
   }
 }

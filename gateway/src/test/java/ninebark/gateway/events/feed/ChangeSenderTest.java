@@ -53,11 +53,11 @@ class ChangeSenderTest {
   /** The buckets whose changes have begun to arrive, and never finish. */
   private final Set<String> slowBuckets = ConcurrentHashMap.newKeySet();
 
-  /** The gaps of each call of {@link Consumer#miss}. */
+  /** The gaps of each call of {@link Consumer#resync}. */
   private final List<List<Consumer.Gap>> misses = new CopyOnWriteArrayList<>();
 
   /** Those of the consumer that was found last. */
-  private volatile ComparisonSteps steps = new ComparisonSteps(Duration.ZERO);
+  private volatile ResyncSteps steps = new ResyncSteps(Duration.ZERO);
 
   private volatile Action whileMissing = () -> {};
   private volatile Action whileReceiving = () -> {};
@@ -183,12 +183,12 @@ class ChangeSenderTest {
     }
 
     @Override
-    public Optional<String> storeOfCopy(String name) {
+    public Optional<String> targetStore(String name) {
       return Optional.of("second").filter(_ -> name.startsWith(COPY));
     }
 
     @Override
-    public Consumer find(ChangeFeed feed, String name, ComparisonSteps given) {
+    public Consumer find(ChangeFeed feed, String name, ResyncSteps given) {
       steps = given;
       return this;
     }
@@ -206,7 +206,7 @@ class ChangeSenderTest {
     }
 
     @Override
-    public void miss(List<Gap> gaps) throws IOException, InterruptedException {
+    public void resync(List<Gap> gaps) throws IOException, InterruptedException {
       misses.add(List.copyOf(gaps));
       whileMissing.run();
     }
@@ -253,7 +253,7 @@ class ChangeSenderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {ChangeFeed.NOTHING, 0})
-  void full_feeds_are_sent_after_one_comparison_although_writes_go_on(long position) {
+  void full_feeds_are_sent_after_one_resync_although_writes_go_on(long position) {
     var bucket = bucket("photos");
     var first = add(new Feed(bucket, 0, COPY, position, 5_000));
     // It overflows only during the resync.
@@ -269,7 +269,7 @@ class ChangeSenderTest {
   }
 
   @Test
-  void buckets_are_compared_again_if_a_change_from_during_the_comparison_is_dropped() {
+  void buckets_are_resynced_again_if_a_change_from_during_the_resync_is_dropped() {
     var feed = add(new Feed(bucket("photos"), 0, COPY, 0, 5_000));
     whileMissing = () -> feed.write(misses.size() == 1 ? KEPT_COUNT + 1 : 0);
 
@@ -279,7 +279,7 @@ class ChangeSenderTest {
   }
 
   @Test
-  void a_split_during_the_first_comparison_starts_no_other() {
+  void a_split_during_the_first_resync_starts_no_other() {
     var bucket = bucket("photos");
     add(new Feed(bucket, 0, COPY, ChangeFeed.NOTHING, 10));
     var added = new Feed(bucket, 1, COPY, ChangeFeed.NOTHING, 20);
@@ -291,7 +291,7 @@ class ChangeSenderTest {
   }
 
   @Test
-  void a_list_of_feeds_from_before_the_end_of_a_comparison_starts_no_other() {
+  void a_list_of_feeds_from_before_the_end_of_a_resync_starts_no_other() {
     var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
     var old = list();
     sendUntil(() -> hasReceived(feed, 10));
@@ -310,17 +310,17 @@ class ChangeSenderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void rules_that_are_set_during_a_comparison_let_it_begin_again(boolean isLastStep) {
+  void rules_that_are_set_during_a_resync_let_it_begin_again(boolean isLastStep) {
     var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
     var beginnings = new CopyOnWriteArrayList<String>();
     whileMissing =
         () -> {
-          beginnings.add(steps.bookmark().after());
+          beginnings.add(steps.cursor().after());
           if (misses.size() == 1) {
             var change = new Command.SetVersioning(feed.bucket.id(), Versioning.ENABLED);
             feed.bucket = ((Reply.ChangeBucket.Changed) buckets.submit(change)).bucket();
             if (!isLastStep) {
-              steps.pauseAt(new ComparisonSteps.Bookmark(false, "m", 0, 0));
+              steps.pauseAt(new ResyncSteps.Cursor(false, "m", 0, 0));
             }
           }
         };
@@ -332,14 +332,14 @@ class ChangeSenderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_comparison_goes_on_after_a_failure_unless_rules_were_set(boolean setsRules) {
+  void a_resync_goes_on_after_a_failure_unless_rules_were_set(boolean setsRules) {
     var feed = add(new Feed(bucket("photos"), 0, COPY, ChangeFeed.NOTHING, 10));
     var starts = new CopyOnWriteArrayList<String>();
     whileMissing =
         () -> {
-          starts.add(steps.bookmark().after());
+          starts.add(steps.cursor().after());
           if (starts.size() == 1) {
-            steps.pauseAt(new ComparisonSteps.Bookmark(false, "half", 0, 0));
+            steps.pauseAt(new ResyncSteps.Cursor(false, "half", 0, 0));
           } else if (starts.size() == 2) {
             if (setsRules) {
               var change = new Command.SetVersioning(feed.bucket.id(), Versioning.ENABLED);
@@ -376,7 +376,7 @@ class ChangeSenderTest {
   }
 
   @Test
-  void few_backlogs_and_comparisons_go_to_a_site_at_once_and_new_changes_pass_them() {
+  void few_backlogs_and_resyncs_go_to_a_site_at_once_and_new_changes_pass_them() {
     for (int i = 0; i < 20; i++) {
       add(new Feed(bucket("slow" + i), 0, COPY + "slow" + i, 0, KEPT_COUNT));
       add(new Feed(bucket("first" + i), 0, COPY + "first" + i, ChangeFeed.NOTHING, 0));

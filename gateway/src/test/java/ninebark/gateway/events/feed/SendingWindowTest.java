@@ -34,7 +34,7 @@ class SendingWindowTest {
             public void received(int count) {}
 
             @Override
-            public void leftOut(Change change, RefusedException reason) {
+            public void leftOut(Change change, ChangeRefusedException reason) {
               leftOut.add(change.sequence());
             }
           },
@@ -63,7 +63,7 @@ class SendingWindowTest {
   /** Receives changes by this action. */
   private interface Receiver extends Consumer {
     @Override
-    default void miss(List<Gap> gaps) {}
+    default void resync(List<Gap> gaps) {}
   }
 
   @Test
@@ -160,7 +160,7 @@ class SendingWindowTest {
           @Override
           public boolean receive(Change change) throws IOException {
             if (change.key().value().equals("bad") && isRefused.get()) {
-              throw new RefusedException("responded with status 500");
+              throw new ChangeRefusedException("responded with status 500");
             }
             return received.add(change.sequence());
           }
@@ -196,7 +196,7 @@ class SendingWindowTest {
     Receiver consumer =
         change -> {
           if (change.key().value().equals("bad")) {
-            throw new RefusedException("responded with status 500");
+            throw new ChangeRefusedException("responded with status 500");
           }
           return received.add(change.sequence());
         };
@@ -221,7 +221,7 @@ class SendingWindowTest {
     Receiver consumer =
         change -> {
           if (change.key().value().equals("selected")) {
-            throw new RefusedException("responded with status 401");
+            throw new ChangeRefusedException("responded with status 401");
           }
           return false;
         };
@@ -241,7 +241,7 @@ class SendingWindowTest {
   void a_consumer_that_refuses_everything_fails() {
     Receiver consumer =
         _ -> {
-          throw new RefusedException("responded with status 500");
+          throw new ChangeRefusedException("responded with status 500");
         };
     for (int sequence = 1; sequence <= 130; sequence++) {
       window.send(consumer, 0, change(sequence, "key-" + sequence));
@@ -254,7 +254,7 @@ class SendingWindowTest {
     Receiver consumer =
         change -> {
           if (change.sequence() % 2 == 0) {
-            throw new RefusedException("responded with status 403");
+            throw new ChangeRefusedException("responded with status 403");
           }
           return received.add(change.sequence());
         };

@@ -16,12 +16,12 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.events.feed.ComparisonSteps;
+import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.targets.Bandwidth;
-import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
@@ -74,7 +74,7 @@ class BucketBackupTest {
     server.start();
     var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     var form = new ReplicationTarget.Form.Backup("", "photos/", false);
-    var steps = new ComparisonSteps(Duration.ZERO);
+    var steps = new ResyncSteps(Duration.ZERO);
     try (var store =
         new S3Client(
             endpoint, new ClientKey("KEY", "secret", Optional.empty()), Optional.empty())) {
@@ -90,7 +90,7 @@ class BucketBackupTest {
               new BackupFolder(store, "backup", "", Optional.empty()),
               form,
               false,
-              new CopyProgress(Instant.EPOCH, List::of).of(bucket.id(), "any"),
+              new ReplicationProgress(Instant.EPOCH, List::of).of(bucket.id(), "any"),
               new FairSemaphore(1 << 20),
               new Throttle(0),
               steps);

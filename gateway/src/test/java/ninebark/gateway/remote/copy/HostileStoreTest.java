@@ -64,7 +64,7 @@ class HostileStoreTest {
 
     assertThatThrownBy(() -> store.document("/bucket"))
         .isInstanceOfSatisfying(
-            S3Client.RefusedException.class,
+            S3Client.RequestRefusedException.class,
             refused -> {
               assertThat(refused.code()).isEqualTo("Long");
               assertThat(refused.getMessage()).hasSizeLessThan(2_000);

@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
-import ninebark.gateway.events.feed.ComparisonSteps;
+import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.targets.Bandwidth;
-import ninebark.gateway.s3.targets.CopyProgress;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
@@ -62,14 +62,14 @@ class BucketReplicaTest {
 
   private final MemoryIndex index = new MemoryIndex();
   private final List<String> requests = new CopyOnWriteArrayList<>();
-  private final CopyProgress.Count count =
-      new CopyProgress(Instant.EPOCH, List::of).of(new BucketId(1), "any");
+  private final ReplicationProgress.Count count =
+      new ReplicationProgress(Instant.EPOCH, List::of).of(new BucketId(1), "any");
   private final Bucket bucket =
       ((Reply.CreateBucket.Created)
               index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "us-east-1")))
           .bucket();
 
-  private ComparisonSteps steps = new ComparisonSteps(Duration.ofHours(1));
+  private ResyncSteps steps = new ResyncSteps(Duration.ofHours(1));
 
   /** Both stores. While a copy arrives, a client deletes its version. */
   private void serve(HttpExchange exchange, VersionId version) throws IOException {
@@ -101,7 +101,7 @@ class BucketReplicaTest {
 
   /** Another process may have copied the deletion before. */
   @Test
-  void a_copy_that_arrives_after_the_deletion_of_its_version_is_deleted() throws Exception {
+  void a_replica_that_arrives_after_the_deletion_of_its_version_is_deleted() throws Exception {
     var version = put(1);
 
     copy(version, exchange -> serve(exchange, version));
@@ -172,8 +172,7 @@ class BucketReplicaTest {
   }
 
   @Test
-  void a_version_that_each_comparison_finds_refused_is_counted_and_reported_once()
-      throws Exception {
+  void a_version_that_each_resync_finds_refused_is_counted_and_reported_once() throws Exception {
     var version = put(1);
     index.submit(new Command.WatchChanges(bucket.id()));
     var listed =
@@ -186,8 +185,8 @@ class BucketReplicaTest {
     with(
         exchange -> listAndRefuse(exchange, listed),
         replica -> {
-          replica.miss(List.of());
-          replica.miss(List.of());
+          replica.resync(List.of());
+          replica.resync(List.of());
         });
 
     assertThat(count.refused().sum()).isEqualTo(1);
@@ -197,7 +196,7 @@ class BucketReplicaTest {
   }
 
   @Test
-  void a_comparison_ends_although_many_delete_markers_are_refused() throws Exception {
+  void a_resync_ends_although_many_delete_markers_are_refused() throws Exception {
     index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
     var markers = new StringBuilder();
     for (int number = 100; number < 250; number++) {
@@ -209,7 +208,7 @@ class BucketReplicaTest {
             listAndRefuse(
                 exchange,
                 exchange.getRequestURI().getPath().startsWith("/copy") ? "" : markers.toString()),
-        replica -> replica.miss(List.of()));
+        replica -> replica.resync(List.of()));
 
     assertThat(count.refused().sum()).isEqualTo(150);
   }
@@ -226,12 +225,11 @@ class BucketReplicaTest {
   }
 
   @Test
-  void a_comparison_goes_on_behind_its_finished_keys_and_counts_each_refusal_once()
-      throws Exception {
+  void a_resync_goes_on_behind_its_finished_keys_and_counts_each_refusal_once() throws Exception {
     index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
     var markers = new TreeMap<String, String>();
     List.of("a", "b", "c").forEach(key -> markers.put(key, addMarker(key)));
-    steps = new ComparisonSteps(Duration.ZERO);
+    steps = new ResyncSteps(Duration.ZERO);
     var isDown = new AtomicBoolean();
 
     with(

@@ -34,7 +34,7 @@ class CatchUpTest {
         }
 
         @Override
-        public void miss(List<Gap> gaps) {}
+        public void resync(List<Gap> gaps) {}
       };
 
   /** Time since the end of the cut. */
@@ -82,7 +82,7 @@ class CatchUpTest {
   }
 
   @Test
-  void beside_busy_clients_a_backlog_is_copied_at_a_rate_for_each_processor() {
+  void beside_busy_clients_a_backlog_is_replicated_at_a_rate_for_each_processor() {
     double expected = secondsAt((PROCESSORS - 1) * CatchUp.COPIES_PER_PROCESSOR, 75);
 
     assertThat(secondsToCatchUp(catchUp(300, PROCESSORS), 75, 4096))
@@ -98,7 +98,7 @@ class CatchUpTest {
   }
 
   @Test
-  void without_clients_it_is_copied_at_full_speed() {
+  void without_clients_it_is_replicated_at_full_speed() {
     assertThat(secondsToCatchUp(catchUp(4, PROCESSORS), 75, 4096))
         .isCloseTo(secondsAt(FULL_SPEED, 75), within(1.0));
   }

@@ -18,7 +18,7 @@ class RefusedCountTest {
   }
 
   @Test
-  void the_result_of_a_comparison_replaces_the_saved_number() {
+  void the_result_of_a_resync_replaces_the_saved_number() {
     count.set(2);
 
     count.resume(5);

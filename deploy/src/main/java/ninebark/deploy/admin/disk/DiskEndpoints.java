@@ -1,0 +1,346 @@
+package ninebark.deploy.admin.disk;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.plan.JoiningDisks;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Request;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.scrubber.rebalance.Rebalancer;
+import ninebark.scrubber.rebalance.StripeRebalancer;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskFault;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.Failures;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.placement.FailedDisks;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.Verification;
+
+/**
+ * The admin endpoints about disks: {@code GET /disks} lists them, {@code GET /disks/forecast}
+ * estimates a drain, and the others are commands, which return the same as {@code GET /disks}. The
+ * parameter {@code disk=} or {@code node=} selects the disks. Threads: safe.
+ *
+ * @param hasLocalDisks true if all disks are in this process
+ * @param untilFailed returns the time until an offline disk counts as failed
+ */
+public record DiskEndpoints(
+    CurrentClusterMap map,
+    Disks disks,
+    JoiningDisks joining,
+    Rebalancer rebalancer,
+    StripeRebalancer stripeRebalancer,
+    boolean hasLocalDisks,
+    Function<DiskId, Optional<Duration>> untilFailed,
+    InstantSource clock,
+    Path data) {
+  static final String LIST = "/disks";
+  static final String FORECAST = "/disks/forecast";
+  static final String ADD = "/disks/add";
+  static final String DRAIN = "/disks/drain";
+  static final String CANCEL = "/disks/cancel";
+  static final String REMOVE = "/disks/remove";
+  static final String FAIL = "/disks/fail";
+  static final String REPLACE = "/disks/replace";
+  static final String KEEP = "/disks/keep";
+  static final String START_REBALANCING = "/rebalance/start";
+  static final String STOP_REBALANCING = "/rebalance/stop";
+  static final String DISK = "disk";
+  static final String NODE = "node";
+  static final String WHERE = "where";
+  static final String ADDRESS = "address";
+  static final String FORCE = "force";
+
+  /** Speed of a drain beside client traffic, while none was measured. */
+  private static final long ASSUMED_BYTES_PER_SECOND = 50L << 20;
+
+  public Map<String, AdminEndpoint> endpoints() {
+    Map<String, AdminEndpoint> all = new HashMap<>();
+    all.put(LIST, AdminEndpoint.get(AdminAction.GET_STATUS, _ -> list()));
+    all.put(
+        FORECAST,
+        AdminEndpoint.get(AdminAction.GET_STATUS, request -> select(request, this::forecast)));
+    all.put(ADD, AdminEndpoint.post(AdminAction.MANAGE_DISKS, this::add));
+    all.put(DRAIN, command(this::drain));
+    all.put(CANCEL, command(ids -> change(now -> Relocation.cancelDrain(now, ids))));
+    all.put(REMOVE, command(this::remove));
+    all.put(
+        FAIL,
+        AdminEndpoint.post(
+            AdminAction.MANAGE_DISKS,
+            request -> select(request, ids -> fail(ids, request.parameter(FORCE).isPresent()))));
+    all.put(REPLACE, command(ids -> replace(ids.getFirst())));
+    all.put(
+        KEEP,
+        command(
+            ids -> {
+              disks.cancelReplacement(ids.getFirst());
+              return list();
+            }));
+    all.put(
+        START_REBALANCING,
+        AdminEndpoint.post(
+            AdminAction.MANAGE_BACKGROUND_WORK,
+            _ -> change(now -> Relocation.setBalancing(now, true))));
+    all.put(
+        STOP_REBALANCING,
+        AdminEndpoint.post(
+            AdminAction.MANAGE_BACKGROUND_WORK,
+            _ -> change(now -> Relocation.setBalancing(now, false))));
+    return all;
+  }
+
+  private interface Command {
+    Response run(List<DiskId> ids) throws IOException;
+  }
+
+  private AdminEndpoint command(Command command) {
+    return AdminEndpoint.post(AdminAction.MANAGE_DISKS, request -> select(request, command));
+  }
+
+  /** Selects all disks of a node, or the one disk with this {@linkplain DiskName name}. */
+  private Response select(Request request, Command command) throws IOException {
+    var node = request.parameter(NODE);
+    var disk = request.parameter(DISK).orElse("");
+    var ids =
+        map.get().disks().stream()
+            .filter(
+                place ->
+                    node.isPresent()
+                        ? place.node().equals(node.get())
+                        : DiskName.isOf(disk, place.disk().toString(), place.drive()))
+            .map(DiskLocation::disk)
+            .toList();
+    if (ids.isEmpty()) {
+      return Response.error(
+          404,
+          node.map(name -> "node " + name + " has no disks in the cluster")
+              .orElse("unknown disk '" + disk + "'; 'ninebark disk list' shows all"));
+    }
+    return node.isEmpty() && ids.size() > 1
+        ? Response.error(
+            400,
+            "'%s' is the name of %d disks; 'ninebark disk list' shows their ids"
+                .formatted(disk, ids.size()))
+        : command.run(ids);
+  }
+
+  private Response add(Request request) throws IOException {
+    JoiningDisks.Found found;
+    try {
+      found =
+          joining.find(
+              map.refresh(), request.parameter(WHERE).orElse(""), request.parameter(ADDRESS));
+    } catch (IOException none) {
+      return Response.error(409, Failures.describe(none));
+    }
+    return change(now -> Relocation.add(now, found.disks(), found.addresses()));
+  }
+
+  private Response change(Function<ClusterMap, Relocation.Result> plan) throws IOException {
+    return switch (map.change(plan)) {
+      case Relocation.Result.Planned _ -> list();
+      case Relocation.Result.Refused(var reason) -> Response.error(409, reason);
+    };
+  }
+
+  /** Drains disks. The data of offline disks is restored from the other shards instead. */
+  private Response drain(List<DiskId> ids) throws IOException {
+    var offline = ids.stream().filter(this::isOffline).toList();
+    if (!map.get().failed().containsAll(offline)) {
+      var failed = fail(offline, false);
+      if (failed.status() != 200) {
+        return failed;
+      }
+    }
+    return change(now -> Relocation.drain(now, ids));
+  }
+
+  /**
+   * @param force true to give up the disks even if some stripes can be read only with them
+   */
+  private Response fail(List<DiskId> ids, boolean force) throws IOException {
+    var online = ids.stream().filter(id -> disks.status(id).state().isSound()).findFirst();
+    if (online.isPresent()) {
+      return Response.error(
+          409,
+          "disk %1$s is online; to move its data away: 'ninebark disk drain %1$s'"
+              .formatted(shortId(online.get())));
+    }
+    long fatal =
+        map.get().groups().stream()
+            .filter(group -> ids.stream().anyMatch(group::uses))
+            .filter(group -> Verification.remainingRedundancy(group, this::isAbsent) < 0)
+            .count();
+    return fatal > 0 && !force
+        ? Response.error(
+            409,
+            "objects in %d placement groups may be readable only with this disk: bring it back, or wait until others are restored; if it will never return, add --force"
+                .formatted(fatal))
+        : change(now -> FailedDisks.markFailed(now, ids));
+  }
+
+  /** Releases a disk so that its drive can be replaced, if everything stays readable without it. */
+  private Response replace(DiskId id) throws IOException {
+    var drive = map.get().location(id).orElseThrow().drive();
+    if (!drive.folder().isEmpty() && data.toRealPath().startsWith(drive.folder())) {
+      return Response.error(
+          400,
+          ("%s also holds the index and the keys of this server. Stop the server, replace the"
+                  + " drive, and mount an empty file system there. Start the server, which restores"
+                  + " both from the other disks, and run this command again")
+              .formatted(drive));
+    }
+    long weak =
+        map.get().groups().stream()
+            .filter(group -> group.uses(id))
+            .filter(
+                group ->
+                    remainingRedundancyWithout(id, group, this::isAbsent)
+                        < Math.min(1, group.scheme().m() - 1))
+            .count();
+    if (weak > 0 && !isAbsent(id)) {
+      return Response.error(
+          409,
+          "%d placement groups need this disk until missing shards on other disks are repaired"
+              .formatted(weak));
+    }
+    disks.replace(id);
+    return list();
+  }
+
+  /** Returns true if a disk cannot be read, or has lost the data that the cluster map expects. */
+  private boolean isAbsent(DiskId id) {
+    return disks.disk(id).filter(map.get()::isIntact).isEmpty();
+  }
+
+  private boolean takesWrites(DiskId id) {
+    return disks.status(id).state() == DiskState.UP;
+  }
+
+  private boolean isOffline(DiskId id) {
+    return disks.status(id).state() == DiskState.OFFLINE;
+  }
+
+  /** Removes disks from the cluster map. Refused while any data on them may be needed. */
+  private Response remove(List<DiskId> ids) throws IOException {
+    long incomplete =
+        map.get().groups().stream().filter(group -> !group.missing().isEmpty()).count();
+    if (incomplete > 0 && ids.stream().anyMatch(this::isOffline)) {
+      return Response.error(
+          409,
+          "%d placement groups are being restored and may need the data of this disk, should it return; try again when 'ninebark status' reports no restoration"
+              .formatted(incomplete));
+    }
+    for (var id : ids) {
+      var online = disks.disk(id).filter(one -> one.state() != DiskState.OFFLINE);
+      if (online.isPresent() && !online.get().list(Optional.empty(), 1).isEmpty()) {
+        return Response.error(
+            409,
+            "disk %1$s still holds data: drain it with 'ninebark disk drain %1$s', or wait until deleted data is freed"
+                .formatted(shortId(id)));
+      }
+    }
+    return change(now -> Relocation.remove(now, ids));
+  }
+
+  private Response forecast(List<DiskId> ids) {
+    long bytes = ids.stream().mapToLong(id -> disks.status(id).liveBytes()).sum();
+    var time = drainTime(bytes);
+    return Response.json(
+        new DrainForecast(
+            ids.stream().map(DiskId::toString).toList(),
+            ids.stream().filter(this::isOffline).map(DiskId::toString).toList(),
+            bytes,
+            rebalancer.bytesPerSecond().orElse(ASSUMED_BYTES_PER_SECOND),
+            rebalancer.bytesPerSecond().isPresent(),
+            time.toSeconds(),
+            clock.instant().plus(time)));
+  }
+
+  private Duration drainTime(long bytes) {
+    long speed = Math.max(1, rebalancer.bytesPerSecond().orElse(ASSUMED_BYTES_PER_SECOND));
+    return Duration.ofMillis(bytes * 1000 / speed).plus(rebalancer.minMoveTime());
+  }
+
+  private Response list() {
+    var now = map.get();
+    var status = rebalancer.status();
+    var waiting = new TreeMap<String, Integer>();
+    status.waiting().values().forEach(reason -> waiting.merge(reason, 1, Integer::sum));
+    var absent =
+        now.disks().stream()
+            .map(DiskLocation::disk)
+            .filter(this::isAbsent)
+            .collect(Collectors.toSet());
+    return Response.json(
+        new DisksView(
+            now.epoch(),
+            hasLocalDisks,
+            now.balancing(),
+            now.movingCount(),
+            status.movedBytes() + stripeRebalancer.movedBytes(),
+            waiting,
+            now.disks().stream().map(place -> disk(now, place, absent)).toList()));
+  }
+
+  private DisksView.Disk disk(ClusterMap now, DiskLocation place, Set<DiskId> absent) {
+    var id = place.disk();
+    var status = disks.status(id);
+    boolean draining = now.draining().contains(id);
+    return new DisksView.Disk(
+        id.toString(),
+        place.node(),
+        place.az(),
+        place.drive(),
+        place.weight(),
+        status.state(),
+        status.fault().map(DiskFault::description),
+        draining,
+        now.failed().contains(id),
+        now.groups().stream().filter(group -> group.disks().contains(id)).count(),
+        now.groups().stream()
+            .filter(group -> group.moving().filter(move -> move.from().equals(id)).isPresent())
+            .count(),
+        status.liveBytes(),
+        status.capacityBytes(),
+        draining
+            ? Optional.of(clock.instant().plus(drainTime(status.liveBytes())))
+            : Optional.empty(),
+        untilFailed
+            .apply(id)
+            .filter(_ -> FailedDisks.isReplaceable(now, id, this::takesWrites))
+            .map(clock.instant()::plus),
+        now.groups().stream()
+            .filter(group -> group.uses(id))
+            .map(group -> remainingRedundancyWithout(id, group, absent::contains))
+            .min(Comparator.naturalOrder()));
+  }
+
+  private static int remainingRedundancyWithout(
+      DiskId id, PlacementGroup group, Predicate<DiskId> isAbsent) {
+    return Verification.remainingRedundancy(group, one -> one.equals(id) || isAbsent.test(one));
+  }
+
+  private static String shortId(DiskId id) {
+    return id.toString().substring(0, 8);
+  }
+}

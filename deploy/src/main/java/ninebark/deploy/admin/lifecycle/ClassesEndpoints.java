@@ -1,0 +1,29 @@
+package ninebark.deploy.admin.lifecycle;
+
+import java.util.Map;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.gateway.s3.backend.Limits;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.Index;
+
+/** The admin endpoint {@code GET /classes}. */
+public final class ClassesEndpoints {
+  static final String CLASSES = "/classes";
+
+  private ClassesEndpoints() {}
+
+  public static Map<String, AdminEndpoint> of(
+      Index index, AllBuckets buckets, NinebarkConfig config, StorageClasses classes) {
+    var settings =
+        new ClassUsage.Settings(config.classes(), classes, config.stripes(), Limits.INLINE_BYTES);
+    return Map.of(
+        CLASSES,
+        AdminEndpoint.get(
+            AdminAction.GET_STATUS,
+            _ -> Response.json(ClassUsage.count(index, buckets, settings))));
+  }
+}

@@ -1,0 +1,183 @@
+package ninebark.deploy.admin.replicate;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.events.feed.ConsumerState;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.remote.replication.IdentityReplication;
+import ninebark.gateway.remote.replication.ReplicatedBuckets;
+import ninebark.gateway.remote.replication.ReplicationReports;
+import ninebark.gateway.remote.replication.SettingsReplication;
+import ninebark.gateway.remote.replication.TargetStore;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Request;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.snapshot.SnapshotNames;
+import ninebark.storagenode.Failures;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The admin endpoints about the replication of buckets to other stores. Threads: safe.
+ *
+ * <ul>
+ *   <li>{@code GET /replication}: all buckets, with the state of their replication
+ *   <li>{@code POST /replication/start?bucket=}: replicates a bucket to the {@link TargetStore} in
+ *       the request body
+ *   <li>{@code POST /replication/stop?bucket=}: ends that
+ * </ul>
+ *
+ * @param buckets enables and disables replication
+ * @param identities replicates users and their rights
+ */
+public record ReplicateEndpoints(
+    Index index, ReplicatedBuckets buckets, IdentityReplication identities, InstantSource clock) {
+  static final String STATE = "/replication";
+  static final String START = "/replication/start";
+  static final String STOP = "/replication/stop";
+  static final String BUCKET = "bucket";
+  static final String ENDPOINT = "endpoint";
+
+  private static final int BUCKETS_PAGE = 1_000;
+
+  public Map<String, AdminEndpoint> endpoints() {
+    return Map.of(
+        STATE,
+        AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(state())),
+        START,
+        // The target gets all secret keys.
+        AdminEndpoint.post(AdminAction.EXPORT_IDENTITIES, this::start),
+        STOP,
+        AdminEndpoint.post(AdminAction.MANAGE_ORIGINS, this::stop));
+  }
+
+  private ReplicationView state() throws IOException {
+    var rows = new ArrayList<ReplicationView.Row>();
+    var state = ReplicationReports.read(index);
+    var from = new BucketId(0);
+    List<Bucket> page;
+    do {
+      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
+      for (var bucket : page) {
+        from = new BucketId(bucket.id().value() + 1);
+        if (!bucket.name().equals(SnapshotNames.BUCKET)) {
+          rows.addAll(rows(bucket, state));
+        }
+      }
+    } while (page.size() == BUCKETS_PAGE);
+    return new ReplicationView(
+        rows, userRows(state.users()), Arrivals.read(index, clock.instant()), List.of(), List.of());
+  }
+
+  private List<ReplicationView.Row> rows(Bucket bucket, ReplicationReports.State state)
+      throws IOException {
+    var name = bucket.name().value();
+    var rows = new ArrayList<ReplicationView.Row>();
+    if (bucket.isReplicated()) {
+      for (var copy :
+          ConsumerState.of(
+              bucket, ChangeFeed::isReplication, state.failures(), index, clock.instant())) {
+        var settings = SettingsReplication.missing(index, bucket, copy.consumer());
+        rows.add(
+            new ReplicationView.Row(
+                name,
+                Optional.of(copy.consumer()),
+                copy.waiting().map(objects -> objects + settings.waiting()),
+                copy.delaySeconds(),
+                state
+                    .refused()
+                    .getOrDefault(ReplicationReports.key(bucket.id(), copy.consumer()), 0L),
+                copy.failure().or(settings::refused)));
+      }
+    }
+    if (rows.isEmpty()) {
+      rows.add(
+          new ReplicationView.Row(name, Optional.empty(), Optional.of(0L), 0, 0, Optional.empty()));
+    }
+    return rows;
+  }
+
+  private List<ReplicationView.Row> userRows(List<IdentityReplication.State> states)
+      throws IOException {
+    long newest = identities.newestEpoch();
+    return states.stream()
+        .map(
+            state ->
+                new ReplicationView.Row(
+                    "",
+                    Optional.of(state.arn()),
+                    state.epoch() == 0
+                        ? Optional.empty()
+                        : Optional.of(Math.max(0, newest - state.epoch())),
+                    state
+                        .failure()
+                        .map(each -> Duration.between(each.since(), clock.instant()).toSeconds())
+                        .orElse(0L),
+                    0,
+                    state.failure().map(ChangeSender.Failure::reason).or(state::difference)))
+        .toList();
+  }
+
+  private Response start(Request request) throws IOException {
+    TargetStore other;
+    try {
+      other = AdminJson.read(request.document(), TargetStore.class);
+    } catch (JacksonException invalid) {
+      // The cause may quote the secret.
+      return Response.error(400, "the request body is not valid");
+    }
+    var bucket = bucket(request);
+    if (bucket.isEmpty()) {
+      return Response.error(404, "there is no such bucket");
+    }
+    try {
+      var started = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
+      return Response.json(
+          new ReplicationView(
+              rows(bucket(request).orElseThrow(), ReplicationReports.read(index)),
+              List.of(),
+              List.of(),
+              started.omitted(),
+              started.differences()));
+    } catch (S3Exception refused) {
+      return refused(bucket.get(), refused.message());
+    } catch (IOException failed) {
+      return refused(bucket.get(), Failures.describe(failed));
+    }
+  }
+
+  private static Response refused(Bucket bucket, String reason) {
+    return Response.error(409, "bucket %s: %s".formatted(bucket.name(), reason));
+  }
+
+  private Response stop(Request request) throws IOException {
+    var bucket = bucket(request);
+    if (bucket.isEmpty()) {
+      return Response.error(404, "there is no such bucket");
+    }
+    buckets.stop(bucket.get(), request.parameter(ENDPOINT).orElse(""));
+    return Response.json(
+        new ReplicationView(
+            rows(bucket(request).orElseThrow(), ReplicationReports.read(index)),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of()));
+  }
+
+  private Optional<Bucket> bucket(Request request) throws IOException {
+    return index.findBucket(request.parameter(BUCKET).orElse(""));
+  }
+}

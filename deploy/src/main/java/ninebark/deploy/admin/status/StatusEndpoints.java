@@ -1,0 +1,35 @@
+package ninebark.deploy.admin.status;
+
+import java.util.Map;
+import ninebark.gateway.record.RecentRequests;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+
+/**
+ * Serves {@code GET /status}, the state of the store, and {@code GET /status/requests}, the
+ * requests of this gateway in the last hour, on the admin listener.
+ */
+public final class StatusEndpoints {
+  public static final String STATUS = "/status";
+  static final String REQUESTS = "/status/requests";
+
+  private StatusEndpoints() {}
+
+  /**
+   * @param endpoint the URL for S3 requests to this server
+   */
+  public static Map<String, AdminEndpoint> of(
+      String endpoint, StatusCollector collector, RecentRequests requests) {
+    return Map.of(
+        STATUS,
+        AdminEndpoint.get(
+            AdminAction.GET_STATUS,
+            _ -> {
+              var now = collector.evaluate();
+              return Response.json(StatusView.of(endpoint, now, collector.forecast(now)));
+            }),
+        REQUESTS,
+        AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));
+  }
+}

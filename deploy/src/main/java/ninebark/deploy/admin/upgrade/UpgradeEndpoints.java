@@ -1,0 +1,31 @@
+package ninebark.deploy.admin.upgrade;
+
+import java.util.Map;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.metadata.Index;
+
+/**
+ * The admin endpoints {@code GET /upgrade} and {@code POST /upgrade/finish}, which return the same.
+ */
+public final class UpgradeEndpoints {
+  static final String STATUS = "/upgrade";
+  static final String FINISH = "/upgrade/finish";
+
+  private UpgradeEndpoints() {}
+
+  /**
+   * @param release version of this server
+   */
+  public static Map<String, AdminEndpoint> of(Index index, String release) {
+    return Map.of(
+        STATUS,
+        AdminEndpoint.get(
+            AdminAction.GET_STATUS, _ -> Response.json(UpgradeView.of(release, index.upgrade()))),
+        FINISH,
+        AdminEndpoint.post(
+            AdminAction.MANAGE_DISKS,
+            _ -> Response.json(UpgradeView.of(release, index.finishUpgrade()))));
+  }
+}

@@ -1,0 +1,401 @@
+package ninebark.gateway.remote.replication;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.http.xml.XmlReader;
+import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.gateway.s3.targets.ReplicationTarget.Form;
+import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.Command;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.metadata.Versioning;
+import ninebark.metadata.snapshot.SnapshotNames;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Worker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enables and disables replication per bucket. Site replication also includes new buckets. Threads:
+ * safe.
+ */
+public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicatedBuckets.class);
+  private static final int BUCKETS_PAGE = 1_000;
+
+  /** Id of the rules that replicate whole buckets to a second site. */
+  private static final String REPLICA_RULE = "ninebark-replicate";
+
+  /**
+   * Time until new buckets and changed settings are replicated; longer with thousands of buckets.
+   */
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** The same with backups, or after a failure. */
+  private static final Duration LONG_INTERVAL = Duration.ofSeconds(30);
+
+  /**
+   * Some twenty times as long as reading the settings of one bucket takes. Waiting for a target
+   * does not count: it needs no processor.
+   */
+  private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
+
+  /** Each report is a commit at the target. */
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
+
+  private final Index index;
+  private final ReplicationTargets targets;
+  private final Replication replication;
+  private final IdentityReplication identities;
+  private final BooleanSupplier isRootKeySaved;
+  private final InstantSource clock;
+  private final ReplicationReports reports;
+  private final BackgroundLoop loop =
+      new BackgroundLoop("replication of new buckets", INTERVAL, this::run);
+
+  /** Time of the last reports to targets. Used by the loop. */
+  private Instant reported = Instant.EPOCH;
+
+  /** Written before the loop starts. */
+  private BooleanSupplier isBackgroundLeader = () -> false;
+
+  /**
+   * @param omitted sentences about settings of the bucket that were not replicated
+   * @param differences sentences about what differs between this store and a backup
+   */
+  public record Started(List<String> omitted, List<String> differences) {}
+
+  /**
+   * @param replication sends the changes
+   * @param identities are replicated with all buckets
+   * @param isRootKeySaved returns true if the root key, which encrypts backups, has a copy
+   */
+  public ReplicatedBuckets(
+      Index index,
+      ReplicationTargets targets,
+      Replication replication,
+      IdentityReplication identities,
+      BooleanSupplier isRootKeySaved,
+      InstantSource clock) {
+    this.index = index;
+    this.targets = targets;
+    this.replication = replication;
+    this.identities = identities;
+    this.isRootKeySaved = isRootKeySaved;
+    this.clock = clock;
+    this.reports = new ReplicationReports(index, identities, targets);
+  }
+
+  /**
+   * Starts to replicate new buckets and changed settings.
+   *
+   * @param isBackgroundLeader returns true while this process does so
+   */
+  public void start(BooleanSupplier isBackgroundLeader) {
+    this.isBackgroundLeader = isBackgroundLeader;
+    identities.start(isBackgroundLeader);
+    reports.start(isBackgroundLeader);
+    loop.start();
+  }
+
+  /** Returns the failures of replication, at whichever gateway runs it. */
+  public List<ChangeSender.Failure> failures() {
+    try {
+      return ReplicationReports.read(index).failures();
+    } catch (IOException offline) {
+      return List.of();
+    }
+  }
+
+  /** Returns the number of versions whose replication has failed; 0 if the index is offline. */
+  public long failedVersionCount() {
+    try {
+      return ReplicationReports.read(index).refused().values().stream()
+          .mapToLong(count -> count)
+          .sum();
+    } catch (IOException offline) {
+      return 0;
+    }
+  }
+
+  private Duration run() throws IOException, InterruptedException {
+    boolean isSoon = true;
+    var began = clock.instant();
+    var sites = new HashMap<String, Site>();
+    var all = new HashMap<String, ReplicationTarget>();
+    var others = new ArrayList<Bucket>();
+    var from = new BucketId(0);
+    var page = List.<Bucket>of();
+    do {
+      if (!isBackgroundLeader.getAsBoolean()) {
+        return INTERVAL;
+      }
+      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
+      for (var bucket : page) {
+        from = new BucketId(bucket.id().value() + 1);
+        if (bucket.isReplicated()) {
+          isSoon &= copySettings(bucket, all, sites, began);
+        }
+        if (!bucket.name().equals(SnapshotNames.BUCKET)) {
+          others.add(bucket);
+        }
+      }
+    } while (page.size() == BUCKETS_PAGE);
+    identities.set(all.values());
+    if (!all.isEmpty()) {
+      for (var bucket : others) {
+        isSoon &= startNew(bucket, all);
+      }
+    }
+    if (!sites.isEmpty() && began.isAfter(reported.plus(REPORT_INTERVAL))) {
+      reported = began;
+      for (var site : sites.values()) {
+        replication.reportArrival(site.target(), site.complete());
+      }
+    }
+    var least = isSoon ? INTERVAL : LONG_INTERVAL;
+    var pause = PAUSE_PER_BUCKET.multipliedBy(others.size());
+    return pause.compareTo(least) > 0 ? pause : least;
+  }
+
+  /**
+   * A second site.
+   *
+   * @param target any of its buckets
+   * @param complete time until which it has all changes
+   */
+  private record Site(ReplicationTarget target, Optional<Instant> complete) {
+    Site and(Site other) {
+      return complete.isEmpty()
+              || other.complete.filter(time -> time.isAfter(complete.get())).isPresent()
+          ? this
+          : other;
+    }
+  }
+
+  /**
+   * @param all receives the targets that take all buckets, by their places
+   * @param sites receives the second sites, by their places
+   * @param now the time before this round
+   * @return as {@link Replication#copySettings}
+   */
+  private boolean copySettings(
+      Bucket bucket, Map<String, ReplicationTarget> all, Map<String, Site> sites, Instant now)
+      throws IOException, InterruptedException {
+    boolean isSoon = true;
+    var active = new HashMap<String, XmlElement>();
+    rules(bucket, _ -> true).forEach(rule -> active.put(destination(rule), rule));
+    for (var target : targets.of(bucket.id())) {
+      var rule = Optional.ofNullable(active.get(target.arn()));
+      if (rule.isPresent()) {
+        // The rules of S3's clients replicate only objects.
+        if (target.form() instanceof Form.Backup
+            || rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()) {
+          isSoon &= replication.copySettings(bucket, target);
+        }
+        if (target.form() instanceof Form.Replica) {
+          var site = new Site(target, replication.completeUntil(bucket, target, now));
+          sites.merge(target.place(), site, Site::and);
+        }
+        if (target.takesAll()) {
+          all.put(target.place(), target);
+        }
+      }
+    }
+    return isSoon;
+  }
+
+  /**
+   * Replicates a bucket that is newer than the site replication, and was never excluded.
+   *
+   * @return false if that failed
+   */
+  private boolean startNew(Bucket bucket, Map<String, ReplicationTarget> all) throws IOException {
+    boolean hasSucceeded = true;
+    var known =
+        targets.of(bucket.id()).stream()
+            .map(ReplicationTarget::place)
+            .collect(Collectors.toUnmodifiableSet());
+    for (var place : all.entrySet()) {
+      if (!known.contains(place.getKey())) {
+        try {
+          var _ = start(bucket, place.getValue().of(bucket.name().value()), false);
+          LOG.info("bucket {}: is replicated to {} too", bucket.name(), place.getKey());
+        } catch (IOException | S3Exception refused) {
+          LOG.warn(
+              "bucket {}: is not replicated to {}: {}",
+              bucket.name(),
+              place.getKey(),
+              refused + "");
+          hasSucceeded = false;
+        }
+      }
+    }
+    return hasSucceeded;
+  }
+
+  /** Replicates a bucket, with what it contains already. */
+  public Started start(Bucket bucket, ReplicationTarget target) throws IOException {
+    return start(bucket, target, true);
+  }
+
+  /**
+   * @param isRequested true if an operator sees which settings stay different
+   */
+  private Started start(Bucket bucket, ReplicationTarget target, boolean isRequested)
+      throws IOException {
+    var others = rules(bucket, rule -> !rule.equals(target.arn()));
+    for (var other : targets.of(bucket.id())) {
+      if (others.stream().anyMatch(rule -> destination(rule).equals(other.arn()))
+          && other.form().getClass().equals(target.form().getClass())) {
+        throw new IOException(
+            "it is copied to %s already; if that has moved, end it with 'ninebark replicate stop --buckets %s --to %s'"
+                .formatted(
+                    ReplicationTarget.address(other.arn()), bucket.name(), other.endpoint()));
+      }
+    }
+    var started =
+        switch (target.form()) {
+          case Form.Replica() ->
+              new Started(replication.createBucket(bucket, target, isRequested), List.of());
+          case Form.Backup form -> {
+            requireKey(form);
+            yield new Started(List.of(), replication.prepareBackup(target, form));
+          }
+        };
+    targets.add(bucket, target);
+    if (bucket.versioning() != Versioning.ENABLED) {
+      change(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    }
+    others.add(rule(target));
+    set(bucket, others, Set.of(target.arn()));
+    identities.add(target);
+    return started;
+  }
+
+  /**
+   * Disables the replication of a bucket.
+   *
+   * @param endpoint of the only store that gets no more; empty for all
+   */
+  public void stop(Bucket bucket, String endpoint) throws IOException {
+    var ended =
+        targets.of(bucket.id()).stream()
+            .filter(each -> each.endpoint().toString().equals(endpoint))
+            .map(ReplicationTarget::arn)
+            .toList();
+    set(bucket, rules(bucket, rule -> !endpoint.isEmpty() && !ended.contains(rule)), Set.of());
+    // If other buckets still go there, the next round adds the store again.
+    for (var target : targets.of(bucket.id())) {
+      if (endpoint.isEmpty() || ended.contains(target.arn())) {
+        identities.remove(target.endpoint());
+        SettingsReplication.forget(index, bucket, target);
+      }
+    }
+  }
+
+  private void requireKey(Form.Backup form) throws IOException {
+    if (form.isEncrypted() && !isRootKeySaved.getAsBoolean()) {
+      throw new IOException(
+          "after the loss of this store, its backup could not be read without the root key: first"
+              + " run 'ninebark keys backup FILE', and keep that file elsewhere");
+    }
+  }
+
+  /** Returns the rules whose destinations the condition selects. */
+  private List<XmlElement> rules(Bucket bucket, Predicate<String> isSelected) throws IOException {
+    var rules = new ArrayList<XmlElement>();
+    index
+        .query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION))
+        .map(text -> XmlReader.read(text.getBytes(StandardCharsets.UTF_8)).all("Rule"))
+        .orElse(List.of())
+        .stream()
+        .filter(rule -> isSelected.test(destination(rule)))
+        .forEach(rules::add);
+    return rules;
+  }
+
+  private static String destination(XmlElement rule) {
+    return rule.child("Destination").orElseThrow().required("Bucket");
+  }
+
+  /**
+   * Sets the rules of a bucket.
+   *
+   * @param complete the destinations that also get what exists already
+   */
+  private void set(Bucket bucket, List<XmlElement> rules, Set<String> complete) throws IOException {
+    if (rules.isEmpty()) {
+      change(new Command.SetReplication(bucket.id(), "", Set.of(), Set.of()));
+      return;
+    }
+    var document = XmlWriter.document("ReplicationConfiguration", 1024).text("Role", "");
+    rules.forEach(document::element);
+    var text =
+        new String(document.close("ReplicationConfiguration").bytes(), StandardCharsets.UTF_8);
+    var all =
+        rules.stream().map(ReplicatedBuckets::destination).collect(Collectors.toUnmodifiableSet());
+    change(new Command.SetReplication(bucket.id(), text, all, complete));
+  }
+
+  /**
+   * Returns a rule that replicates everything, except what lifecycle rules do. A backup keeps
+   * versions that are deleted here for good, because that may be a mistake.
+   */
+  private static XmlElement rule(ReplicationTarget target) {
+    boolean isReplica = target.form() instanceof Form.Replica;
+    return XmlReader.read(
+        """
+        <Rule><ID>%s</ID><Status>Enabled</Status><Priority>1</Priority>\
+        <DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>\
+        <DeleteReplication><Status>%s</Status></DeleteReplication>\
+        <ExistingObjectReplication><Status>Enabled</Status></ExistingObjectReplication>\
+        <SourceSelectionCriteria><ReplicaModifications><Status>Enabled</Status>\
+        </ReplicaModifications></SourceSelectionCriteria>\
+        <Filter><Prefix></Prefix></Filter><Destination><Bucket>%s</Bucket></Destination></Rule>\
+        """
+            .formatted(
+                isReplica ? REPLICA_RULE : "ninebark-backup",
+                isReplica ? "Enabled" : "Disabled",
+                target.arn())
+            .getBytes(StandardCharsets.UTF_8));
+  }
+
+  private void change(Command<Reply.ChangeBucket> command) throws IOException {
+    if (!(index.submit(command) instanceof Reply.ChangeBucket.Changed)) {
+      throw new IOException("it cannot have versioning while it is migrated from another store");
+    }
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(() -> List.of(loop), reports);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+    reports.close();
+  }
+}

@@ -1,0 +1,72 @@
+package ninebark.gateway.services.admin;
+
+import java.io.IOException;
+import java.util.Optional;
+import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.QueryParameters;
+
+/**
+ * Handler of one path of the admin listener, registered by a module that the gateway does not know.
+ *
+ * @param isPost true for POST, if the request changes something or has a body; false for GET
+ * @param action the right that the principal needs
+ * @param handler runs on the request's own virtual thread
+ */
+public record AdminEndpoint(boolean isPost, AdminAction action, Handler handler) {
+  /** The largest accepted request body. */
+  static final int MAX_DOCUMENT_BYTES = 2 << 20;
+
+  @FunctionalInterface
+  public interface Handler {
+    /**
+     * @throws IOException if something that the endpoint needs does not respond; the client gets
+     *     503
+     */
+    Response handle(Request request) throws IOException;
+  }
+
+  /**
+   * @param document the request body, or an empty string
+   */
+  public record Request(QueryParameters query, String document) {
+    public Optional<String> parameter(String name) {
+      return query.first(name);
+    }
+
+    /** Returns a whole number, or refuses the request. */
+    public int number(String name, int min, int max, int byDefault) {
+      var text = parameter(name);
+      try {
+        int number = text.map(Integer::parseInt).orElse(byDefault);
+        if (number >= min && number <= max) {
+          return number;
+        }
+      } catch (NumberFormatException invalid) {
+        // Refused below.
+      }
+      throw S3Error.INVALID_ARGUMENT.because(
+          "%s: found '%s', expected %d to %d".formatted(name, text.orElse(""), min, max));
+    }
+  }
+
+  public record Response(int status, String type, String text) {
+    /**
+     * @param view a record for {@link AdminJson}
+     */
+    public static Response json(Object view) {
+      return new Response(200, "application/json", AdminJson.write(view));
+    }
+
+    public static Response error(int status, String reason) {
+      return new Response(status, "text/plain; charset=utf-8", reason + "\n");
+    }
+  }
+
+  public static AdminEndpoint get(AdminAction action, Handler handler) {
+    return new AdminEndpoint(false, action, handler);
+  }
+
+  public static AdminEndpoint post(AdminAction action, Handler handler) {
+    return new AdminEndpoint(true, action, handler);
+  }
+}
