@@ -33,7 +33,6 @@ class FailureMessagesTest {
   private static final List<String> EXEMPT =
       List.of(
           Failures.class.getName(),
-          "ninebark.metadata.raft.",
           "ninebark.bench.coder.",
           "ninebark.bench.codec.",
           "ninebark.erasure.");

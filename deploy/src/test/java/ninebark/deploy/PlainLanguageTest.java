@@ -43,6 +43,36 @@ class PlainLanguageTest {
       Pattern.compile(
           "\\b(?:" + String.join("|", PRIVATE_WORDS) + ")\\b", Pattern.CASE_INSENSITIVE);
 
+  /** Paraphrases of the field's terms in Java code, and pronouns that replace their nouns. */
+  private static final Pattern PARAPHRASES =
+      Pattern.compile(
+          String.join(
+              "|",
+              "\\b(?:another|this|the other) one\\b(?!-)",
+              "\\bthat one(?=[.,;:\"]|$)|(?:[.,;] |\\b(?:in|of|for|to|until|with) )that one\\b",
+              "\\bno harm\\b", // idempotent, safe
+              "\\brepeat(?:ed|ing it)\\b[^.]{0,40}\\bchanges nothing", // idempotent
+              "\\b(?:request|command|attempt|failure)s? (?:is|are) repeated", // retried
+              "\\bbookmark", // cursor
+              "\\blater change (?:of each \\w+ )?wins", // last writer wins
+              "\\bfirst partition", // root partition
+              "\\bpartitions?,? (?:that |which )?ha(?:s|ve) ended|\\bended partition", // merged
+              // away
+              "\\badmin page"), // endpoint
+          Pattern.CASE_INSENSITIVE);
+
+  private static final Pattern PARAPHRASING_CLASS =
+      Pattern.compile(".*/(?:Copied\\w+|admin/.*Pages|RefusedException)\\.java");
+
+  private static final Pattern LINE_BREAK = Pattern.compile("\\s*\\n\\s*\\*?\\s*");
+
+  private static final Pattern SLEEP_OR_STACK_TRACE =
+      Pattern.compile("(?:\\.|::)(?:sleep|parkNanos|getStackTrace|getAllStackTraces)\\b");
+
+  /** The simulation has virtual time. The abusive clients run without the fixtures. */
+  private static final Pattern MAY_SLEEP =
+      Pattern.compile(".*/(?:simulation/.*|Pace|AbusiveClients)\\.java");
+
   /** A comment of a declaration names the thing, or says what it does. */
   private static final Pattern OPENING =
       Pattern.compile("/\\*\\*\\s*(?:\\*\\s*)?(?:What|Who|Whose|Whether|Of|How|Where|When)\\b");
@@ -77,6 +107,16 @@ class PlainLanguageTest {
         var words = prose.group().replaceAll("\\{@\\w+ [^}]*}", "");
         report(found, file, text, prose.start(), WORDS, words);
         report(found, file, text, prose.start(), OPENING, words);
+        report(
+            found,
+            file,
+            text,
+            prose.start(),
+            PARAPHRASES,
+            LINE_BREAK.matcher(words).replaceAll(" "));
+      }
+      if (PARAPHRASING_CLASS.matcher("/" + ROOT.relativize(file)).matches()) {
+        found.add(ROOT.relativize(file) + ": its name");
       }
     }
     assertThat(found).isEmpty();
@@ -98,12 +138,30 @@ class PlainLanguageTest {
     for (var file : files(".java")) {
       var methods = TEST_METHOD.matcher(Files.readString(file));
       while (methods.find()) {
-        if (methods.group(1).chars().anyMatch(Character::isUpperCase)) {
+        if (methods.group(1).chars().anyMatch(Character::isUpperCase)
+            || PARAPHRASES.matcher(methods.group(1).replace('_', ' ')).find()) {
           found.add(ROOT.relativize(file) + ": " + methods.group(1));
         }
       }
     }
     assertThat(found).isEmpty();
+  }
+
+  @Test
+  void tests_neither_sleep_nor_read_stack_traces() throws IOException {
+    var found = new ArrayList<String>();
+    for (var file : files(".java")) {
+      var name = "/" + ROOT.relativize(file);
+      if (name.contains("/src/test/") && !MAY_SLEEP.matcher(name).matches()) {
+        var text = Files.readString(file);
+        SLEEP_OR_STACK_TRACE
+            .matcher(text)
+            .results()
+            .forEach(
+                hit -> report(found, file, text, hit.start(), SLEEP_OR_STACK_TRACE, hit.group()));
+      }
+    }
+    assertThat(found).as("await a condition with Waiting, or set a pace with Pace").isEmpty();
   }
 
   private static void report(

@@ -6,6 +6,9 @@ import java.util.UUID;
 
 /** Replies to commands. Each command has a sealed type of its own. */
 public sealed interface Reply {
+  /** A partition cannot execute the command alone; its client continues the work. */
+  sealed interface Unfinished extends Reply {}
+
   /** Reply without a result. */
   record Done() implements Reply {}
 
@@ -22,13 +25,13 @@ public sealed interface Reply {
    * @param next the next partition, which may have been split since; empty if the key is before
    *     this partition
    */
-  record Moved(Optional<Partition> next) implements Reply {}
+  record Moved(Optional<Partition> next) implements Unfinished {}
 
   /**
    * This partition's copy of a bucket is missing, or older than the sender's. The command had no
    * effect.
    */
-  record OutdatedBucket(BucketId bucket) implements Reply {}
+  record OutdatedBucket(BucketId bucket) implements Unfinished {}
 
   /**
    * The settings with which the request was authorized are no longer current, or this partition
@@ -54,10 +57,10 @@ public sealed interface Reply {
   record ForgetCompletedUploads(boolean isFinished) implements Reply {}
 
   /** The source of a rename belongs to another partition than the target. */
-  record RenameElsewhere() implements Reply {}
+  record RenameElsewhere() implements Unfinished {}
 
   /** The object is being renamed to another partition, which must be finished first. */
-  record TransferPending(Transfer transfer) implements Reply {}
+  record TransferPending(Transfer transfer) implements Unfinished {}
 
   sealed interface BeginTransfer extends Reply {
     record Begun() implements BeginTransfer {}
@@ -80,7 +83,7 @@ public sealed interface Reply {
    *
    * @param more what the write adds
    */
-  record ShareExceeded(Quota.Holder holder, Query.Count more) implements Reply {}
+  record ShareExceeded(Quota.Holder holder, Query.Count more) implements Unfinished {}
 
   sealed interface CollectShare extends Reply {
     /**

@@ -85,7 +85,7 @@ public final class AdminConnection implements AutoCloseable {
       HttpResponse.BodyHandler<T> body)
       throws IOException, InterruptedException {
     try {
-      // A concurrent request may change the endpoint before this one is redirected.
+      // A concurrent request may change the endpoint before this request is redirected.
       var used = endpoint;
       var response = client.send(request.apply(used), timeout, body);
       if (response.statusCode() != PERMANENT_REDIRECT || !used.getScheme().equals("http")) {

@@ -29,7 +29,7 @@ public final class PartitionBalancer {
   private final Groups groups;
 
   /**
-   * @param first group of the first partition
+   * @param first group of the root partition
    */
   public PartitionBalancer(Index index, UUID first, Groups groups) {
     this.index = index;
@@ -37,7 +37,7 @@ public final class PartitionBalancer {
     this.groups = groups;
   }
 
-  /** Returns the members of the first partition. */
+  /** Returns the members of the root partition. */
   List<Server> servers() throws IOException {
     try (var members = groups.connect(first)) {
       return members.servers();
@@ -50,7 +50,7 @@ public final class PartitionBalancer {
   }
 
   /**
-   * Begins the next change of replicas, unless another one is in progress.
+   * Begins the next change of replicas, unless another change is in progress.
    *
    * @param rows all partitions
    * @return a sentence about the change; empty if none began

@@ -23,8 +23,8 @@ import ninebark.storagenode.units.Amounts;
  */
 public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   /**
-   * @param partition empty for the first one
-   * @param from its first key; empty for the first partition
+   * @param partition empty for the root partition
+   * @param from its first key; empty for the root partition
    * @param hotKey the key with the most requests, if any has many of them
    * @param limits above which it is split
    */
@@ -34,7 +34,7 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
       PartitionUse use,
       Optional<String> hotKey,
       SplitLimits limits) {
-    /** Returns the number of the partition; 0 for the first one. */
+    /** Returns the number of the partition; 0 for the root partition. */
     public long number() {
       return partition.map(Partition::number).orElse(0L);
     }
@@ -93,7 +93,7 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
       return reason().needsSplit();
     }
 
-    /** Returns true if the partition before this one can take its keys, and is small too. */
+    /** Returns true if the predecessor can absorb this partition, and is small too. */
     boolean canBeMerged(Row before) {
       return limits.allowMerge(use, before.use)
           && before.use.isTrimmed()

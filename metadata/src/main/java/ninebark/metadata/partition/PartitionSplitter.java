@@ -81,7 +81,7 @@ final class PartitionSplitter {
             .filter(row -> counts.getOrDefault(row.number(), 0) >= MEASUREMENTS)
             .findFirst();
     if (rest == 0 && chosen.isPresent() && SplitObstacles.find(index, measured).isEmpty()) {
-      // Also after a failure, so that it is not repeated all the time.
+      // Also after a failure, so that it is not retried all the time.
       rest = REST;
       split(chosen.get());
       return true;
@@ -101,7 +101,7 @@ final class PartitionSplitter {
     var chosen =
         next.keySet().stream().filter(each -> next.get(each) >= SMALL_MEASUREMENTS).findFirst();
     if (chosen.isPresent()) {
-      // Also after a failure, so that it is not repeated all the time.
+      // Also after a failure, so that it is not retried all the time.
       next.remove(chosen.get());
       if (PartitionSplit.merge(chosen.get(), index)) {
         LOG.info("partition {} of the index stayed small, and was merged", chosen.get());

@@ -29,6 +29,7 @@ import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairQueue;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
@@ -285,7 +286,7 @@ final class CommandBatcher implements AutoCloseable {
   }
 
   /**
-   * Removes the next commands if their callers have got a failure. These may have repeated them
+   * Removes the next commands if their callers have got a failure. These may have retried them
    * elsewhere, and written something newer since, which a late command would replace.
    */
   private void removeFailed() {
@@ -386,7 +387,10 @@ final class CommandBatcher implements AutoCloseable {
       lock.unlock();
     }
     if (giveUp || sender.isShutdown()) {
-      failAll(entry, "the index cannot commit the change, its outcome is unknown: " + failure);
+      failAll(
+          entry,
+          "the index cannot commit the change, its outcome is unknown: "
+              + Failures.describe(failure));
       onFinished(entry);
     } else {
       metrics.retried();

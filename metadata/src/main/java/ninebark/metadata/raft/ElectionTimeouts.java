@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
@@ -54,7 +55,8 @@ final class ElectionTimeouts implements DivisionProperties {
       ((AtomicBoolean) isFirst.get(replica)).set(false);
     } catch (ReflectiveOperationException changed) {
       throw new IllegalStateException(
-          "Ratis: found no field '%s', expected version 3.3.0".formatted(changed.getMessage()),
+          "Ratis: found no field '%s', expected version 3.3.0"
+              .formatted(Failures.describe(changed)),
           changed);
     }
   }

@@ -10,6 +10,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.record.Since;
 import org.slf4j.Logger;
@@ -150,7 +151,7 @@ final class FeatureLevelGate implements AutoCloseable {
       if (level > clusterLevel) {
         throw new IOException(
             "%s: needs feature level %d of the index, %s"
-                .formatted(message, level, refusal.getMessage()),
+                .formatted(message, level, Failures.describe(refusal)),
             refusal);
       }
     } finally {
@@ -185,7 +186,7 @@ final class FeatureLevelGate implements AutoCloseable {
       } catch (IOException failure) {
         throw new IOException(
             "replica %s does not report its feature level: %s"
-                .formatted(member.id(), failure.getMessage()),
+                .formatted(member.id(), Failures.describe(failure)),
             failure);
       }
       if (known < features.level()) {
@@ -212,7 +213,7 @@ final class FeatureLevelGate implements AutoCloseable {
         try {
           requireReplicas();
         } catch (IOException found) {
-          obstacle = Optional.of(found.getMessage());
+          obstacle = Optional.of(Failures.describe(found));
         }
       }
       return new Upgrade(clusterLevel, features.level(), obstacle);

@@ -26,7 +26,13 @@ final class FullPages {
       case Query.ListObjects list -> (R) objects(list, source);
       case Query.ListVersions list -> (R) versions(list, source);
       case Query.ListUploads list -> (R) uploads(list, source);
-      default -> source.query(query);
+      case Query.ListChangedObjects _,
+          Query.ListLifecycleCandidates _,
+          Query.OfRoot<?> _,
+          Query.OfReplica<?> _,
+          Query.OfKey<?> _,
+          Query.OfAllPartitions<?> _ ->
+          source.query(query);
     };
   }
 

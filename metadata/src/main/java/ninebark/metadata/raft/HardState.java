@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +77,7 @@ final class HardState {
     return mayVote;
   }
 
-  /** Returns true if this replica has ever responded to another one, or led. */
+  /** Returns true if this replica has ever responded to another replica, or led. */
   boolean exists() {
     return savedTerm >= 0;
   }
@@ -124,7 +125,7 @@ final class HardState {
       return new Saved(Long.parseLong(lines.group(1)), lines.group(2));
     } catch (IOException damaged) {
       throw new IOException(
-          damaged.getMessage()
+          Failures.describe(damaged)
               + ". Without this file the replica could vote twice: restore the file, or remove the"
               + " replica and add it again with an empty folder and another id",
           damaged);

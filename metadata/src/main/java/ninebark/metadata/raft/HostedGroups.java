@@ -55,7 +55,7 @@ final class HostedGroups implements StateMachine.Registry {
    * Returns the hard state that a request concerns.
    *
    * @throws ServerNotReadyException if the replica does not run, as is usual during a split or
-   *     move. Ratis logs its own refusals with stack traces, but not this one
+   *     move. Ratis logs its own refusals with stack traces, but not this exception
    */
   HardState hardState(RaftRpcRequestProto request) throws ServerNotReadyException {
     var id = RaftGroupId.valueOf(request.getRaftGroupId().getId());

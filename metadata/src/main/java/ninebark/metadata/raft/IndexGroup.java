@@ -18,7 +18,7 @@ import org.apache.ratis.protocol.RaftPeerId;
  * @param peers the known replicas; for a client one reachable replica is enough
  */
 public record IndexGroup(UUID id, List<IndexPeer> peers) {
-  /** Each server has a replica of the first partition, a majority of which confirms each read. */
+  /** Each server has a replica of the root partition, a majority of which confirms each read. */
   public static final int MAX_REPLICAS = 15;
 
   public IndexGroup {
@@ -72,7 +72,7 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
    * Returns the replica that stands first for election in this partition, so that the partitions
    * share the servers.
    *
-   * @param leader leads the first partition, which has most to do
+   * @param leader leads the root partition, which has most to do
    */
   Optional<String> firstCandidate(String leader) {
     var others = peers.stream().map(IndexPeer::id).filter(each -> !each.equals(leader)).sorted();

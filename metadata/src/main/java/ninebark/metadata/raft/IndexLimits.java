@@ -10,7 +10,7 @@ import java.time.Duration;
  * @param submitTimeout time for one command or query; afterwards its outcome is unknown
  * @param drainTimeout time that closing waits for running commands and queries
  * @param deviceTimeout a standalone replica is given up if its device does not respond for this
- *     long, and a mirror after half of it. Spinning disks repeat failed reads for up to seven
+ *     long, and a mirror after half of it. Spinning disks retry failed reads for up to seven
  *     seconds
  * @param snapshotEntries the rows are flushed after so many entries, so that a restart replays few
  * @param snapshotBytes the same after so many bytes of entries

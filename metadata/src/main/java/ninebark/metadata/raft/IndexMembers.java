@@ -15,6 +15,7 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.protocol.GroupInfoReply;
@@ -324,19 +325,19 @@ public final class IndexMembers implements AutoCloseable {
       if (isTimedOut) {
         LOG.info("index members {}: a new replica did not catch up in time", names(target));
       }
-      boolean isRepeated =
+      boolean isRetried =
           isTimedOut
               ? ++joinAttempts < MAX_JOIN_ATTEMPTS && findSilentJoiner(current, target).isEmpty()
               : System.nanoTime() - begun <= retryTime(failure).toNanos();
-      if (!isRepeated) {
-        // If a response is lost, the repeated request finds the members changed.
+      if (!isRetried) {
+        // If a response is lost, the retried request finds the members changed.
         var now = names(leaderInfo(BUSY_TIMEOUT).getGroup().getPeers());
         if (now.equals(names(target))) {
           return;
         }
         throw new IOException(
             "the replicas of the index were not changed, they are %s: %s"
-                .formatted(now, failure.getMessage()),
+                .formatted(now, Failures.describe(failure)),
             failure);
       }
       pause("interrupted while the replicas of the index change");
@@ -352,7 +353,7 @@ public final class IndexMembers implements AutoCloseable {
         .findFirst();
   }
 
-  /** Returns the time for which a change is repeated after this failure. */
+  /** Returns the time for which a change is retried after this failure. */
   static Duration retryTime(IOException failure) {
     if (hasCause(failure, ReconfigurationInProgressException.class)
         || hasCause(failure, TimeoutIOException.class)) {
@@ -467,7 +468,8 @@ public final class IndexMembers implements AutoCloseable {
         }
       }
       if (System.nanoTime() - deadline > 0) {
-        throw new IOException("found no leader of the index: " + failure.getMessage(), failure);
+        throw new IOException(
+            "found no leader of the index: " + Failures.describe(failure), failure);
       }
       pause("interrupted while searching for the leader");
     }
@@ -502,8 +504,8 @@ public final class IndexMembers implements AutoCloseable {
         boolean isBusy = Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
         // A server starts its replica of a partition when it is invited.
         boolean isJoining =
-            failure.getMessage().contains(configured.raftId() + " not found")
-                || failure.getMessage().contains("is uninitialized");
+            Failures.describe(failure).contains(configured.raftId() + " not found")
+                || Failures.describe(failure).contains("is uninitialized");
         if (!(isBusy || isJoining) || deadline.left().isZero()) {
           throw failure;
         }
@@ -521,7 +523,7 @@ public final class IndexMembers implements AutoCloseable {
       // Ratis does not wrap gRPC's own failures here. The next call then reconnects immediately.
       ratis().getClientRpc().handleException(peer.getId(), e, true);
       throw new IOException(
-          "replica " + peer.getId() + " at " + peer.getAddress() + ": " + e.getMessage(), e);
+          "replica " + peer.getId() + " at " + peer.getAddress() + ": " + Failures.describe(e), e);
     }
     if (!reply.isSuccess()) {
       throw new IOException("replica " + peer.getId() + " refused: " + failure(reply));
@@ -538,7 +540,9 @@ public final class IndexMembers implements AutoCloseable {
   }
 
   private static String failure(RaftClientReply reply) {
-    return reply.getException() == null ? "no reason given" : reply.getException().getMessage();
+    return reply.getException() == null
+        ? "no reason given"
+        : Failures.describe(reply.getException());
   }
 
   private static List<String> names(Collection<RaftPeer> peers) {

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import ninebark.metadata.raft.MajorityPoll.Responses;
 import ninebark.metadata.raft.ReplicaService.Kind;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -19,7 +20,7 @@ import org.apache.ratis.server.RaftServer;
  * index. A leader that was paused while another took over could then return outdated data. Here a
  * majority reports its term each time. If no member of a majority knows a term above this leader's,
  * no other leader had been elected before they responded. No clock is involved, so a paused process
- * or virtual machine does no harm.
+ * or virtual machine cannot cause a stale read.
  *
  * <p>Threads: safe.
  */
@@ -29,14 +30,14 @@ final class LeaderCheck {
   private final Optional<Settings> settings;
 
   /**
-   * The first partition on this server.
+   * The root partition on this server.
    *
    * @param others asks its other replicas for their {@link SettingsLog#newestChange}
    */
   record Settings(SettingsLog log, MajorityPoll others) {}
 
   /**
-   * @param settings present for all partitions but the first one
+   * @param settings present for all partitions but the root partition
    */
   LeaderCheck(
       RaftServer.Division division, ReplicaConnections connections, Optional<Settings> settings) {
@@ -59,7 +60,7 @@ final class LeaderCheck {
     private final long committedIndex;
     private final CompletableFuture<Responses> confirmation = terms.ask();
 
-    /** The same responses, if the partition has the servers of the first one. */
+    /** The same responses, if the partition has the servers of the root partition. */
     private final CompletableFuture<Responses> ofSettings =
         settings
             .filter(first -> !first.log().hasMembers(GroupMembers.of(division.getRaftConf())))
@@ -83,7 +84,7 @@ final class LeaderCheck {
      * Returns when the leadership is confirmed.
      *
      * @return the newest {@link SettingsLog#newestChange} of the other replicas in a majority of
-     *     the first partition
+     *     the root partition
      */
     long await() throws IOException {
       try {
@@ -102,7 +103,7 @@ final class LeaderCheck {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while confirming the leader of the index");
       } catch (ExecutionException e) {
-        throw new NotLeaderException(e.getCause().getMessage());
+        throw new NotLeaderException(Failures.describe(e.getCause()));
       }
     }
 

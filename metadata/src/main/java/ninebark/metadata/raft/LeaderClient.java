@@ -21,6 +21,7 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.rows.EntryFormat;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
@@ -117,7 +118,7 @@ final class LeaderClient implements AutoCloseable {
   }
 
   /**
-   * Replaces the current members by others. With the timeout of other requests, a repeated request
+   * Replaces the current members by others. With the timeout of other requests, a retried request
    * would be refused while the leader still works on the first one.
    */
   RaftClientReply setMembers(RaftPeerId leader, List<RaftPeer> current, List<RaftPeer> target)
@@ -232,7 +233,7 @@ final class LeaderClient implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while querying the index");
     } catch (ExecutionException failed) {
-      throw new IOException(failed.getCause().getMessage(), failed.getCause());
+      throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     }
   }
 

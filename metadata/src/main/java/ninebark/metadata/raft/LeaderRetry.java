@@ -5,8 +5,9 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryResponseFormat.Response;
+import ninebark.storagenode.Failures;
 
-/** Repeats a query until its deadline, because the leader may change meanwhile. */
+/** Retries a query until its deadline, because the leader may change meanwhile. */
 final class LeaderRetry {
   /** Time in which a leader tries to execute a query before it reports a failure. */
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
@@ -22,7 +23,8 @@ final class LeaderRetry {
         response = leader.query(query);
       } catch (IOException failure) {
         if (System.nanoTime() - deadlineNanos > 0) {
-          throw new IOException("the index did not respond: " + failure.getMessage(), failure);
+          throw new IOException(
+              "the index did not respond: " + Failures.describe(failure), failure);
         }
         pause();
         continue;
@@ -31,7 +33,7 @@ final class LeaderRetry {
         case Response.Success<R>(var result) -> result;
         case Response.Moved<R>(var next) -> throw new MovedException(next);
         case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
-        // A repetition would not change it.
+        // A retry would not change it.
         case Response.Failure<R>(var reason) -> throw new IOException(reason);
       };
     }

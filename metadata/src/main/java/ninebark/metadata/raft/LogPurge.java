@@ -36,7 +36,7 @@ final class LogPurge {
     purgeBefore(replicated >= snapshotIndex || isTooLong() ? snapshotIndex : replicated);
   }
 
-  /** Purges the entries before this one. Ratis needs that entry to send the following ones. */
+  /** Purges the entries before this index. Ratis needs that entry to send the following ones. */
   void purgeBefore(long index) {
     // Ratis deletes the files in the background, and logs a failure.
     var _ = division.getRaftLog().purge(index - 1);

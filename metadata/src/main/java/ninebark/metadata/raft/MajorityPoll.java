@@ -41,7 +41,7 @@ final class MajorityPoll {
   private volatile Set<RaftPeerId> responsive = Set.of();
 
   /**
-   * @param majority the replicas that responded, and this one
+   * @param majority this replica, and those that responded
    * @param messages the responses of the others
    */
   record Responses(Set<RaftPeerId> majority, List<byte[]> messages) {}

@@ -23,7 +23,7 @@ final class MovedException extends IOException {
 
   /** Returns the replies unless one of them says that its command concerns another partition. */
   static <R extends Reply> List<R> requireHere(List<R> replies) throws MovedException {
-    // The type of the reply is that of the command, except for this one.
+    // The type of the reply is that of the command, except for this reply.
     for (Reply reply : List.<Reply>copyOf(replies)) {
       if (reply instanceof Reply.Moved(var next)) {
         throw new MovedException(next);

@@ -3,7 +3,8 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 
 /**
- * This replica does not lead, or cannot confirm that it does; the request must go to another one.
+ * This replica does not lead, or cannot confirm that it does; the request must go to another
+ * replica.
  */
 final class NotLeaderException extends IOException {
   private static final long serialVersionUID = 1L;

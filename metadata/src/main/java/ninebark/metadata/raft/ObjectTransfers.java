@@ -28,7 +28,7 @@ import ninebark.metadata.VersionSelector;
  * source   the object is removed, and the transfer with it
  * </pre>
  *
- * <p>Any gateway can finish what another one left: if the upload was completed, it removes the
+ * <p>Any gateway can finish what another gateway left: if the upload was completed, it removes the
  * source. Otherwise it aborts the upload, so that nothing can complete it later.
  *
  * @param index all partitions
@@ -111,11 +111,13 @@ record ObjectTransfers(Index index) {
   }
 
   private static Reply refused(Reply reply) throws IOException {
-    return switch (reply) {
-      case Reply.QuotaExceeded excess -> excess;
-      case Reply.CreateUpload.NoSuchBucket _ -> new Reply.RenameObject.NoSuchBucket();
-      default -> throw new IOException("cannot rename the object to another partition: " + reply);
-    };
+    if (reply instanceof Reply.QuotaExceeded) {
+      return reply;
+    }
+    if (reply instanceof Reply.CreateUpload.NoSuchBucket) {
+      return new Reply.RenameObject.NoSuchBucket();
+    }
+    throw new IOException("cannot rename the object to another partition: " + reply);
   }
 
   /** Gives the content of the source to the upload, and completes it. */
@@ -161,7 +163,11 @@ record ObjectTransfers(Index index) {
             info.etag(),
             info.checksums(),
             rename.precondition());
-    return switch (index.submit(new Command.Transferred(requester, Optional.of(info), complete))) {
+    var reply = index.submit(new Command.Transferred(requester, Optional.of(info), complete));
+    if (!(reply instanceof Reply.CompleteUpload completion)) {
+      return Optional.of(refused(reply));
+    }
+    return switch (completion) {
       case Reply.CompleteUpload.Completed _ -> Optional.of(new Reply.RenameObject.Renamed());
       case Reply.CompleteUpload.Conflict(var condition) ->
           Optional.of(new Reply.RenameObject.PreconditionFailed(condition, false));
@@ -169,7 +175,11 @@ record ObjectTransfers(Index index) {
           Optional.of(new Reply.RenameObject.PreconditionFailed(condition, false));
       case Reply.CompleteUpload.NoSuchKey _ -> Optional.of(new Reply.RenameObject.NoSuchKey());
       case Reply.CompleteUpload.NoSuchUpload _ -> AGAIN;
-      case Reply other -> Optional.of(refused(other));
+      case Reply.OutOfOrder _,
+          Reply.CompleteUpload.NoSuchBucket _,
+          Reply.CompleteUpload.InvalidPart _,
+          Reply.CompleteUpload.PartTooSmall _ ->
+          Optional.of(refused(reply));
     };
   }
 
@@ -188,11 +198,11 @@ record ObjectTransfers(Index index) {
                 part.length(),
                 part.checksums(),
                 content));
-    return switch (reply) {
-      case Reply.PutPart.Stored _ -> Optional.empty();
-      case Reply.PutPart.NoSuchUpload _ -> Optional.of(AGAIN);
-      default -> Optional.of(Optional.of(refused(reply)));
-    };
+    if (reply instanceof Reply.PutPart.Stored) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        reply instanceof Reply.PutPart.NoSuchUpload ? AGAIN : Optional.of(refused(reply)));
   }
 
   /**
@@ -211,7 +221,7 @@ record ObjectTransfers(Index index) {
         new Query.FindCompletedUpload(transfer.bucket(), transfer.target(), transfer.upload()));
   }
 
-  /** Ends a transfer that another gateway has begun. Repeating it does no harm. */
+  /** Ends a transfer that another gateway has begun. It is idempotent. */
   void finish(Transfer transfer) throws IOException {
     finish(transfer, Optional.empty());
   }

@@ -2,6 +2,7 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import ninebark.metadata.Partition;
+import ninebark.storagenode.Failures;
 
 /** A data partition gave no result, usually because it has no leader. */
 public final class PartitionDownException extends IOException {
@@ -10,7 +11,7 @@ public final class PartitionDownException extends IOException {
   private final transient Partition partition;
 
   public PartitionDownException(Partition partition, IOException cause) {
-    super("partition %d: %s".formatted(partition.number(), cause.getMessage()), cause);
+    super("partition %d: %s".formatted(partition.number(), Failures.describe(cause)), cause);
     this.partition = partition;
   }
 

@@ -15,12 +15,13 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server's replica of a partition other than the first one, from its start until it is
+ * This server's replica of a partition other than the root partition, from its start until it is
  * deleted.
  *
  * <p>As the leader, it gives the group the members that {@link Partition#replicas} names. If its
@@ -41,8 +42,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   private static final int DOUBTFUL_ROUNDS = 4;
 
   /**
-   * Time for which a partition that has ended refers requests, as a multiple of that for one
-   * request. Until then, repeated entries get their replies, and each gateway has asked it again.
+   * Time for which a partition that was merged away refers requests, as a multiple of that for one
+   * request. Until then, retried entries get their replies, and each gateway has asked it again.
    */
   private static final int REFERRAL_FACTOR = 20;
 
@@ -74,7 +75,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   /** Rounds in a row in which the replica seemed to be outside of its group. */
   private int doubtfulRounds;
 
-  /** Time at which it found that another partition has taken its keys. */
+  /** Time at which it found that its predecessor has absorbed it. */
   private OptionalLong mergedNanos = OptionalLong.empty();
 
   private PartitionReplica(UUID group, PartitionFolders folders, IndexServer server) {
@@ -265,7 +266,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     } catch (IOException failure) {
       throw new IOException(
           "cannot resync this replica yet: %s. Start the other replicas of its partition; if they are lost, run 'ninebark recover index'"
-              .formatted(failure.getMessage()),
+              .formatted(Failures.describe(failure)),
           failure);
     }
     ReplicaResync.begin(path);
@@ -329,7 +330,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     return members.isSettled() && !members.all().contains(server.id());
   }
 
-  /** Asks the partition's leader; empty if the partition before it has taken its keys. */
+  /** Asks the partition's leader; empty if its predecessor has absorbed it. */
   private Optional<PartitionUse.Members> currentMembers() throws IOException {
     try (var all = server.connect()) {
       for (var partition : all.partitions()) {

@@ -48,14 +48,14 @@ import org.apache.ratis.protocol.RaftPeer;
 /**
  * The index of a cluster, in as many partitions as it has. Each request goes to the partition that
  * had its key when this process last heard of it. If that partition was split since, it names the
- * next one, and the request is sent there. No map must be current for that. If it has ended, the
- * partition before it has the key; the process that finds this out lets it take all of them, unless
- * that has happened.
+ * next one, and the request is sent there. No map must be current for that. If the partition was
+ * merged away, its predecessor owns the key. Any client that finds an unfinished merge completes
+ * it, idempotently.
  *
  * <p>Threads: safe for any number.
  */
 public final class PartitionedIndex implements Index, AutoCloseable {
-  /** Interval in which partitions that have ended are forgotten, also without any request. */
+  /** Interval in which partitions that were merged away are forgotten, also without any request. */
   private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
 
   /** Opens a connection to the group of a partition. */
@@ -75,7 +75,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /** The same partitions, as others have named them. */
   private final Map<PartitionClient, Partition> known = new ConcurrentHashMap<>();
 
-  /** Held while one partition takes the keys of another. */
+  /** Held while one partition absorbs another. */
   private final ReentrantLock merging = new ReentrantLock();
 
   private final BackgroundLoop refreshLoop =
@@ -90,7 +90,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /** The clients that this object has opened, and closes. */
   private final List<PartitionClient> opened = new ArrayList<>();
 
-  /** Those of partitions that have ended. Other threads may still use them for a moment. */
+  /** Those of partitions that were merged away. Other threads may still use them for a moment. */
   private final List<PartitionClient> unused = new ArrayList<>();
 
   /** Those that were unused at the last {@link #refresh}. */
@@ -109,7 +109,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /**
    * Returns immediately; the first query shows whether the index can be reached.
    *
-   * @param group the known replicas of the first partition
+   * @param group the known replicas of the root partition
    */
   public static PartitionedIndex connect(
       IndexGroup group,
@@ -124,7 +124,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return index;
   }
 
-  /** Returns an index that also forgets ended partitions without any request. */
+  /** Returns an index that also forgets merged partitions without any request. */
   static PartitionedIndex start(PartitionClient first, Connector connector) {
     var index = new PartitionedIndex(first, connector);
     index.refreshLoop.start();
@@ -132,7 +132,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   /**
-   * Returns the index for a process with a replica, which it uses for the first partition.
+   * Returns the index for a process with a replica, which it uses for the root partition.
    *
    * @param replica is not closed
    * @param group the known replicas
@@ -147,7 +147,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   /**
-   * @param servers returns the current replicas of the first partition
+   * @param servers returns the current replicas of the root partition
    */
   static Connector connector(
       IndexGroup configured,
@@ -181,7 +181,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     };
   }
 
-  /** Returns a partition that another one named, and remembers it. */
+  /** Returns a partition that another partition named, and remembers it. */
   private synchronized PartitionClient learn(Optional<Partition> next) throws IOException {
     if (isClosed) {
       throw new IOException("the index is closed");
@@ -208,7 +208,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return connected;
   }
 
-  /** Forgets a partition that has ended. */
+  /** Forgets a partition that was merged away. */
   private synchronized void forget(PartitionClient ended) {
     var left = new TreeMap<>(others);
     left.values().removeIf(ended::equals);
@@ -220,13 +220,13 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     }
   }
 
-  /** Queries a partition, unless it has ended. */
+  /** Queries a partition, unless it was merged away. */
   private static <R> R read(PartitionClient partition, Query<R> query) throws IOException {
     try {
       return partition.query(query);
     } catch (MovedException moved) {
       if (moved.next().isEmpty()) {
-        throw new EndedException(partition);
+        throw new MergedAwayException(partition);
       }
       throw moved;
     }
@@ -240,23 +240,23 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     T run() throws IOException;
   }
 
-  /** Does something again if a partition has ended meanwhile. */
-  private <T> T repeated(Work<T> work) throws IOException {
+  /** Retries work if a partition was merged away meanwhile. */
+  private <T> T retried(Work<T> work) throws IOException {
     while (true) {
       try {
         return work.run();
-      } catch (EndedException ended) {
+      } catch (MergedAwayException ended) {
         finishMerge(ended.partition());
       }
     }
   }
 
-  /** Ends a partition, and gives its keys to the one before it. */
+  /** Merges a partition into its predecessor. */
   private Reply.EndPartition merge(Command.EndPartition end) throws IOException {
     for (var before = first; ; ) {
       var next = readNext(before);
       if (next.isEmpty()) {
-        // A repeated command does not find it any more.
+        // A retried command does not find it any more.
         return new Reply.EndPartition.Ended();
       }
       var partition = learn(next);
@@ -276,15 +276,15 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   /**
-   * Lets the partition before one that has ended take its keys, unless that has happened. Any
-   * process can do this, also after the one that began it has ended.
+   * Lets the predecessor absorb a partition that was merged away. It is idempotent. Any process can
+   * do this, also after the one that began it has ended.
    */
   private void finishMerge(PartitionClient ended) throws IOException {
     merging.lock();
     try {
       while (known.containsKey(ended)) {
         var partition = known.get(ended);
-        var before = repeated(() -> before(partition, nearest(partition)));
+        var before = retried(() -> before(partition, nearest(partition)));
         if (before.isEmpty() || take(before.get(), ended, partition)) {
           forget(ended);
         }
@@ -294,7 +294,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     }
   }
 
-  /** Returns false if the partition before this one has changed. */
+  /** Returns false if the predecessor has changed. */
   private static boolean take(PartitionClient before, PartitionClient ended, Partition partition)
       throws IOException {
     var rows = ended.query(new Query.ReadEndedPartition());
@@ -313,7 +313,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return reply instanceof Reply.TakePartition;
   }
 
-  /** Returns the nearest known partition before this one. */
+  /** Returns the nearest known partition before this partition. */
   private PartitionClient nearest(Partition partition) {
     var from = partition.from();
     var found = others.lowerEntry(RowKeys.object(from.bucket(), from.key()));
@@ -321,7 +321,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   /**
-   * Returns the partition that has this one as its next; empty if none has.
+   * Returns the predecessor of a partition; empty if it has none.
    *
    * @param start any partition before it
    */
@@ -340,7 +340,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     }
   }
 
-  /** Forgets partitions that have ended, and closes the connections to those forgotten long ago. */
+  /**
+   * Forgets partitions that were merged away, and closes the connections to those forgotten long
+   * ago.
+   */
   Duration refresh() throws IOException {
     List<PartitionClient> longUnused;
     synchronized (this) {
@@ -354,11 +357,11 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     for (var each : List.copyOf(known.entrySet())) {
       try {
         var _ = readNext(each.getKey());
-      } catch (EndedException ended) {
+      } catch (MergedAwayException ended) {
         finishMerge(ended.partition());
       } catch (IOException unreachable) {
         // Its replicas may be gone, if this process was paused for long.
-        if (repeated(() -> before(each.getValue(), first)).isEmpty()) {
+        if (retried(() -> before(each.getValue(), first)).isEmpty()) {
           forget(each.getKey());
         }
       }
@@ -375,10 +378,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   public <R extends Reply> List<R> submitAll(List<? extends Command<R>> commands)
       throws IOException {
     if (commands.size() == 1 && isForAll(commands.getFirst())) {
-      return repeated(() -> submitToAll(commands));
+      return retried(() -> submitToAll(commands));
     }
     if (commands.size() == 1 && commands.getFirst() instanceof Command.EndPartition end) {
-      return List.of(typed(repeated(() -> merge(end))));
+      return List.of(typed(retried(() -> merge(end))));
     }
     if (commands.size() == 1
         && commands.getFirst() instanceof Command.SaveReceived save
@@ -404,7 +407,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   /** Returns the bucket of which a command changes the settings. */
   private static Optional<BucketId> changedBucket(Command<?> command) {
-    return switch (command) {
+    if (!(command instanceof Command.Settings<?> settings)) {
+      return Optional.empty();
+    }
+    return switch (settings) {
       case Command.ChangeSetting change -> Optional.of(change.bucket());
       case Command.CopySetting(var _, var change) -> Optional.of(change.bucket());
       case Command.SetVersioning set -> Optional.of(set.bucket());
@@ -412,7 +418,12 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Command.FinishMigration finish -> Optional.of(finish.bucket());
       case Command.SetReplication set -> Optional.of(set.bucket());
       case Command.WatchChanges watch -> Optional.of(watch.bucket());
-      default -> Optional.empty();
+      case Command.CreateBucket _,
+          Command.DeleteBucket _,
+          Command.DeleteClosedBucket _,
+          Command.SaveReceived _,
+          Command.ChangeIdentities _ ->
+          Optional.empty();
     };
   }
 
@@ -433,7 +444,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
    */
   private void sendToPartitions(Command.CopyBucket copy) throws IOException {
     var _ =
-        repeated(
+        retried(
             () -> {
               for (var next = readNext(first); !isBehind(next, copy.bucket()); ) {
                 var partition = learn(next);
@@ -447,7 +458,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   private static void submitTo(PartitionClient partition, Command<?> command) throws IOException {
     Reply reply = partition.submitHere(List.of(command)).getFirst();
     if (reply instanceof Reply.Moved(var next) && next.isEmpty()) {
-      throw new EndedException(partition);
+      throw new MergedAwayException(partition);
     }
   }
 
@@ -530,7 +541,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     Optional<Partition> next;
     try {
       next = readNext(partition);
-    } catch (EndedException | InterruptedIOException e) {
+    } catch (MergedAwayException | InterruptedIOException e) {
       throw e;
     } catch (IOException e) {
       var named = known.get(partition);
@@ -569,7 +580,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   @Override
   public Upgrade finishUpgrade() throws IOException {
-    // Only the first partition is on all servers.
+    // Only the root partition is on all servers.
     var state = first.upgrade();
     if (state.obstacle().isPresent()) {
       return state;
@@ -642,7 +653,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       commands.set(number, (Command<R>) command);
     }
 
-    /** Replies as the first partition would. */
+    /** Replies as the root partition would. */
     void refuseSettings(int number) {
       replies.set(number, typed(new Reply.SettingsChanged()));
     }
@@ -654,7 +665,10 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     void accept(PartitionClient from, List<Integer> numbers, List<R> received) throws IOException {
       for (int i = 0; i < numbers.size(); i++) {
         int number = numbers.get(i);
-        Reply reply = received.get(i);
+        if (!(received.get(i) instanceof Reply.Unfinished reply)) {
+          replies.set(number, received.get(i));
+          continue;
+        }
         switch (reply) {
           case Reply.Moved(var next) when next.isEmpty() && !from.equals(first) -> {
             finishMerge(from);
@@ -693,7 +707,6 @@ public final class PartitionedIndex implements Index, AutoCloseable {
               send(number, from);
             }
           }
-          default -> replies.set(number, received.get(i));
         }
       }
     }
@@ -721,7 +734,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
     List<R> finish() throws IOException {
       for (var served = first; !unsent.isEmpty(); ) {
-        // One partition is served to the end. Another one would take its new share of a quota away.
+        // One partition is served to the end. Another partition would take its new share of a quota
+        // away.
         served = unsent.containsKey(served) ? served : unsent.firstEntry().getKey();
         var numbers = unsent.remove(served);
         var sent = new ArrayList<Command<R>>(numbers.size());
@@ -753,7 +767,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Command.Expire expire -> expire.bucketEpoch();
       case Command.Transition transition -> transition.bucketEpoch();
       case Command.Requested(var _, var _, var inner) -> expectedEpoch(inner);
-      default -> 0;
+      case Command.Keyspace<?> _, Command.Root<?> _, Command.InPartition _, Command.Transferred _ ->
+          0;
     };
   }
 
@@ -762,7 +777,8 @@ public final class PartitionedIndex implements Index, AutoCloseable {
       case Command.Keyspace<?> each -> each.bucket();
       case Command.Requested(var _, var _, var inner) -> inner.bucket();
       case Command.Transferred(var _, var _, var inner) -> inner.bucket();
-      default -> throw new IllegalArgumentException("concerns no bucket: " + command);
+      case Command.Root<?> _, Command.InPartition _ ->
+          throw new IllegalArgumentException("concerns no bucket: " + command);
     };
   }
 
@@ -832,9 +848,9 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return reply;
   }
 
-  /** Returns all partitions, the first one first. */
+  /** Returns all partitions, the root partition first. */
   List<PartitionClient> allPartitions() throws IOException {
-    return repeated(
+    return retried(
         () -> {
           var found = new ArrayList<PartitionClient>();
           for (var next = Optional.of(first); next.isPresent(); next = nextOf(next.get())) {
@@ -846,7 +862,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
 
   /** Returns the partitions except the first that may have, or have had, keys of a bucket. */
   List<PartitionClient> partitionsOf(BucketId bucket) throws IOException {
-    return repeated(() -> findPartitionsOf(bucket));
+    return retried(() -> findPartitionsOf(bucket));
   }
 
   private List<PartitionClient> findPartitionsOf(BucketId bucket) throws IOException {
@@ -867,7 +883,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   }
 
   private <R> R queryOwner(Query<R> query) throws IOException {
-    return repeated(() -> queryOnce(query));
+    return retried(() -> queryOnce(query));
   }
 
   private <R> R queryOnce(Query<R> query) throws IOException {
@@ -931,7 +947,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /**
    * Asks the partition of the key that the request concerns. It knows the current settings, too,
    * except for the moment after a change. Requests without a key change settings, which only the
-   * first partition can do; they need no other one.
+   * root partition can do; they need no other one.
    */
   private Query.AccessState accessState(Query.ReadAccessState access) throws IOException {
     Query.AccessState state;
@@ -1003,7 +1019,14 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.ListTieredBuckets list -> tieredBuckets(list);
           case Query.FindFeeds find -> feeds(find);
           case Query.ListChanges list -> ask(numbered(list.partition()), list);
-          default -> throw new IllegalArgumentException(query + ": expected for all partitions");
+          case Query.MeasureHeader _,
+              Query.ListGarbage _,
+              Query.ListFeeds _,
+              Query.OfRoot<?> _,
+              Query.OfReplica<?> _,
+              Query.OfKey<?> _,
+              Query.OfRange<?> _ ->
+              throw new IllegalArgumentException(query + ": expected for all partitions");
         };
   }
 
@@ -1048,7 +1071,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
                 .map(next -> new ReferencePosition(next.number(), Optional.empty())));
   }
 
-  /** Returns a partition by its number; the first one if it does not exist any more. */
+  /** Returns a partition by its number; the root partition if it does not exist any more. */
   private PartitionClient numbered(long number) throws IOException {
     for (var next = Optional.of(first);
         number != 0 && !byNumber.containsKey(number) && next.isPresent();

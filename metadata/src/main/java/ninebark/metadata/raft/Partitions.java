@@ -24,6 +24,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.RowKeys;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.slf4j.Logger;
@@ -127,7 +128,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
       try {
         created.join();
       } catch (CompletionException failed) {
-        throw new IOException(failed.getCause().getMessage(), failed.getCause());
+        throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
       }
     }
   }
@@ -215,7 +216,7 @@ final class Partitions implements IndexInspector, AutoCloseable {
     }
   }
 
-  /** Handles the invitation of a leader, which repeats it until the replica responds. */
+  /** Handles the invitation of a leader, which retries it until the replica responds. */
   CompletableFuture<byte[]> accept(byte[] invitation) {
     var done = new CompletableFuture<byte[]>();
     Thread.ofPlatform()

@@ -13,6 +13,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
+import ninebark.storagenode.Failures;
 
 /**
  * Batches short queries of many callers into one message to the leader. While some are in flight,
@@ -69,7 +70,7 @@ final class QueryBatcher {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while querying the index");
     } catch (ExecutionException failed) {
-      throw new IOException(failed.getCause().getMessage(), failed.getCause());
+      throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
     }
   }
 

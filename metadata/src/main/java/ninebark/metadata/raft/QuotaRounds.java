@@ -58,7 +58,7 @@ final class QuotaRounds {
     try {
       var last = lastGrants.get(needy);
       if (last != null && last.number > knownGrants && last.holder.equals(refused.holder())) {
-        // The round of another write has served this one, too. More would leave others nothing.
+        // The round of another write has served this write, too. More would leave others nothing.
         return Optional.empty();
       }
       int attempt = attempts.getAsInt();

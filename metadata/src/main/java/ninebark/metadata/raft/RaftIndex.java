@@ -38,6 +38,7 @@ import ninebark.metadata.raft.ReplicaRole.RootPartition;
 import ninebark.metadata.raft.ReplicaRole.Standalone;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
 
@@ -459,7 +460,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
           QueryResponseFormat.encode(
               own, new Response.Success<>(members().configuredAz(folder.replica())));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
-      default -> asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
+      case Query.OfRoot<?> _, Query.OfKey<?> _, Query.OfRange<?> _, Query.OfAllPartitions<?> _ ->
+          asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
     };
   }
 
@@ -467,7 +469,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return System.nanoTime() + LeaderRetry.RESPONSE_TIMEOUT.toNanos();
   }
 
-  /** Reports the feature level only while the other replicas may count on this one. */
+  /** Reports the feature level only while the other replicas may count on this replica. */
   private byte[] respondWithLevel(Query.ReadReplicaFeatureLevel query) {
     return QueryResponseFormat.encode(
         query,
@@ -511,7 +513,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while executing queries for other processes");
     } catch (ExecutionException e) {
-      throw new IOException(e.getCause().getMessage(), e.getCause());
+      throw new IOException(Failures.describe(e.getCause()), e.getCause());
     }
     return responses;
   }
@@ -524,7 +526,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     } catch (RenamingException e) {
       return QueryResponseFormat.encode(query, new Response.Renaming<>(e.transfers()));
     } catch (IOException | RuntimeException e) {
-      return QueryResponseFormat.encode(query, new Response.Failure<>(e.toString()));
+      return QueryResponseFormat.encode(query, new Response.Failure<>(Failures.describe(e)));
     }
   }
 
@@ -538,7 +540,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     members().restartElection();
   }
 
-  /** Returns the replica that leads this partition, as far as this one knows. */
+  /** Returns the replica that leads this partition, as far as this replica knows. */
   Optional<String> leader() {
     return replica.leader();
   }

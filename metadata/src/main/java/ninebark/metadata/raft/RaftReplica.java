@@ -22,6 +22,7 @@ import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
@@ -186,7 +187,7 @@ final class RaftReplica implements AutoCloseable {
     try {
       if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
         ElectionTimeouts.install(server.getDivision(groupId));
-        // A leader reads this again, to repeat requests that were lost.
+        // A leader reads this again, to retry requests that were lost.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
             properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
       }
@@ -211,7 +212,8 @@ final class RaftReplica implements AutoCloseable {
       return replica;
     } catch (CompletionException e) {
       server.close();
-      throw new IOException("cannot open the log of the index: " + e.getCause().getMessage(), e);
+      throw new IOException(
+          "cannot open the log of the index: " + Failures.describe(e.getCause()), e);
     } catch (IOException | RuntimeException e) {
       server.close();
       throw e;
@@ -418,7 +420,7 @@ final class RaftReplica implements AutoCloseable {
 
     RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     RaftServerConfigKeys.Read.setLeaderLeaseEnabled(properties, false);
-    // The state machine answers repeated entries; Ratis' retry cache would hold replies in memory
+    // The state machine answers retried entries; Ratis' retry cache would hold replies in memory
     // for long.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, millis(1000));
     return properties;
@@ -450,7 +452,7 @@ final class RaftReplica implements AutoCloseable {
     return division.getInfo().isLeaderReady();
   }
 
-  /** Returns the replica that leads this partition, as far as this one knows. */
+  /** Returns the replica that leads this partition, as far as this replica knows. */
   Optional<String> leader() {
     return Optional.ofNullable(division.getInfo().getLeaderId()).map(RaftPeerId::toString);
   }
@@ -650,7 +652,7 @@ final class RaftReplica implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while the log of the index was purged");
     } catch (ExecutionException | TimeoutException e) {
-      throw new IOException("cannot purge the log of the index: " + e.getMessage(), e);
+      throw new IOException("cannot purge the log of the index: " + Failures.describe(e), e);
     }
   }
 

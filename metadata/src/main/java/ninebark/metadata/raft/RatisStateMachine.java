@@ -63,7 +63,7 @@ final class RatisStateMachine extends BaseStateMachine {
   /**
    * @param membership a standalone replica needs no checkpoints; its mirrors must have an entry
    *     before it is applied
-   * @param partitions creates those that are split from this one
+   * @param partitions creates those that are split from this partition
    */
   RatisStateMachine(
       ReplicaRows rows,

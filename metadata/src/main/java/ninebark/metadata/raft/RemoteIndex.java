@@ -85,7 +85,7 @@ public final class RemoteIndex implements PartitionClient {
   }
 
   /**
-   * Connects to another partition than the first one.
+   * Connects to another partition than the root partition.
    *
    * @param servers returns those of the index, on which the partition is searched too
    */
@@ -98,7 +98,7 @@ public final class RemoteIndex implements PartitionClient {
       throws IOException {
     var client = LeaderClient.open(group, transport);
     client.setServers(servers);
-    // It polls nothing: the first partition is on all servers, and knows their space and releases.
+    // It polls nothing: the root partition is on all servers, and knows their space and releases.
     return new RemoteIndex(
         config, group, client, Features.OF_THIS_BUILD, clock, new SimpleMeterRegistry());
   }

@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.metadata.raft.ReplicaService.Kind;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -28,7 +29,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
  * <p>Threads: safe. Futures complete on an event loop, so what follows them must not block.
  */
 final class ReplicaConnection implements AutoCloseable {
-  /** Longer than most requests take; a repeated entry gets its first replies. */
+  /** Longer than most requests take; a retried entry gets its first replies. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(1500);
 
   /** Interval of the search for overdue requests. A timer for each would cost more than sending. */
@@ -244,7 +245,7 @@ final class ReplicaConnection implements AutoCloseable {
     }
 
     private static String reason(Status status) {
-      var cause = status.getCause() == null ? "" : " " + status.getCause().getMessage();
+      var cause = status.getCause() == null ? "" : " " + Failures.describe(status.getCause());
       return status.getCode() + " " + status.getDescription() + cause;
     }
 

@@ -48,6 +48,7 @@ import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.metadata.state.StateHash;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 
@@ -98,7 +99,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
   /**
    * Checksums of all tables of one RocksDB.
    *
-   * @param store the instance with these tables; another one may use the same names again
+   * @param store the instance with these tables; another instance may use the same names again
    * @param checksums CRC64NVME of each table by name
    */
   private record InspectedTables(RocksRowStore store, Map<String, Long> checksums) {}
@@ -232,7 +233,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
       }
     } catch (DamagedRowException e) {
       foundDamage = true;
-      throw new IOException(e.getMessage(), e);
+      throw new IOException(Failures.describe(e), e);
     } catch (UncheckedIOException e) {
       foundDamage |= e.getCause() instanceof DamagedIndexException;
       throw e.getCause();
@@ -243,7 +244,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
 
   /** Evaluates a query on one of several partitions. */
   private <R> R evaluate(PartitionBounds range, Query<R> query) throws IOException {
-    if (range.hasEnded() && !OwnRows.isForEnded(query)) {
+    if (range.hasEnded() && !OwnRows.isForMerged(query)) {
       throw new MovedException(range.referral());
     }
     if (isMeasurement(query)) {
@@ -403,7 +404,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
       RocksRowStore.inspect(copy, memory);
       return compareTables(copy, source, damage);
     } catch (DamagedIndexException e) {
-      damage.add(e.getMessage());
+      damage.add(Failures.describe(e));
       return 0;
     } finally {
       Folders.delete(folderToInspect);

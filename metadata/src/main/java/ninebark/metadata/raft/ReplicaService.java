@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import ninebark.storagenode.Failures;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
@@ -59,9 +60,11 @@ final class ReplicaService implements GrpcServices.Customizer {
     ENTRY(8),
     /** The replica's term, for a leader that makes sure that it still leads. */
     TERM(8),
-    /** The same with {@link SettingsLog#newestChange}, from a replica of the first partition. */
+    /** The same with {@link SettingsLog#newestChange}, from a replica of the root partition. */
     SETTINGS(8),
-    /** A partition of which the server should have a replica; sent to that of the first one. */
+    /**
+     * A partition of which the server should have a replica; sent to that of the root partition.
+     */
     INVITATION(8);
 
     /** Maximum requests of one client that have no response yet. */
@@ -179,6 +182,6 @@ final class ReplicaService implements GrpcServices.Customizer {
         : new ReplicaFrame(
             number,
             ReplicaFrame.Type.FAILURE,
-            String.valueOf(cause.getMessage()).getBytes(StandardCharsets.UTF_8));
+            Failures.describe(cause).getBytes(StandardCharsets.UTF_8));
   }
 }

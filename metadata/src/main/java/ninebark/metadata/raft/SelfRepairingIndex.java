@@ -20,6 +20,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
@@ -156,7 +157,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       } catch (IOException failure) {
         var mirrors = opening.replicaMembership.indexMirrors();
         if (isDamage(failure) && mirrors.filter(IndexMirrors::hasMirrors).isPresent()) {
-          mirrors.get().restore(failure.getMessage());
+          mirrors.get().restore(Failures.describe(failure));
           return opening.open(false);
         }
         if (!(failure instanceof DamagedIndexException damage)) {
@@ -189,7 +190,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
           if (deadline.left().isZero()) {
             throw new IOException(
                 "index replica %s: has no files, and joins only a running index. Start the other replicas first (%s)"
-                    .formatted(joining.self(), failure.getMessage()),
+                    .formatted(joining.self(), Failures.describe(failure)),
                 failure);
           }
         }
@@ -200,7 +201,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   private static DamagedIndexException withAdvice(Path path, DamagedIndexException damage) {
     return new DamagedIndexException(
-        damage.getMessage()
+        Failures.describe(damage)
             + ". This is the only replica: move "
             + path
             + " away, and restore a backup of the folder or run 'ninebark recover index', which"
@@ -218,10 +219,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       } catch (IOException failure) {
         if (System.nanoTime() - deadline > 0) {
           throw new DamagedIndexException(
-              damage.getMessage()
+              Failures.describe(damage)
                   + ". It is resynced as soon as a majority of healthy replicas is up to"
                   + " date, but "
-                  + failure.getMessage(),
+                  + Failures.describe(failure),
               damage);
         }
       }

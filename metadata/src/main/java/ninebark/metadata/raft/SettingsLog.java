@@ -10,24 +10,24 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The newest change of buckets and identities in the first partition's log on this server,
- * committed or not.
+ * The newest change of buckets and identities in the root partition's log on this server, committed
+ * or not.
  *
- * <p>The servers of the other partitions have replicas of the first one, too. A leader there asks a
- * majority of them for its newest change, while it asks whether it still leads. A committed change
- * is in the log of at least one member of each majority. So if the leader's own replica has applied
- * the newest one, its rows have all settings that were acknowledged before.
+ * <p>The servers of the other partitions have replicas of the root partition, too. A leader there
+ * asks a majority of them for its newest change, while it asks whether it still leads. A committed
+ * change is in the log of at least one member of each majority. So if the leader's own replica has
+ * applied the newest one, its rows have all settings that were acknowledged before.
  *
  * <p>Threads: safe.
  */
 final class SettingsLog {
-  /** Newer than all changes: the settings must be read from the first partition's leader. */
+  /** Newer than all changes: the settings must be read from the root partition's leader. */
   static final long UNKNOWN = Long.MAX_VALUE;
 
   /** Entries that are inspected at once; they are still in memory. */
   private static final long MAX_INSPECTED = 2_000;
 
-  /** The log of the first partition's replica. */
+  /** The log of the root partition's replica. */
   interface Entries {
     /** Returns the index behind the last entry. */
     long end();
@@ -84,12 +84,12 @@ final class SettingsLog {
     }
   }
 
-  /** Returns true if the first partition's group has these members. */
+  /** Returns true if the root partition's group has these members. */
   boolean hasMembers(GroupMembers others) {
     return members.get().equals(others);
   }
 
-  /** Returns true if these replicas are a majority of the first partition's group. */
+  /** Returns true if these replicas are a majority of the root partition's group. */
   boolean isMajority(Set<RaftPeerId> replicas) {
     return members.get().isMajority(replicas);
   }
@@ -133,7 +133,7 @@ final class SettingsLog {
         }
       }
     }
-    // If entries were replaced meanwhile, this one is not found again.
+    // If entries were replaced meanwhile, this entry is not found again.
     inspected = end;
     return newest;
   }

@@ -34,9 +34,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * vote for itself is saved when it becomes the leader, see {@link
  * RatisStateMachine#notifyLeaderChanged}. Until then nothing depends on that vote.
  *
- * <p>Entries are appended only after those of the previous request are synced. A leader repeats
+ * <p>Entries are appended only after those of the previous request are synced. A leader resends
  * entries whose acknowledgement is late, together with newer ones. Ratis would acknowledge the
- * repeated request when the first one is complete, although the log lacks the newer entries.
+ * resent request when the first one is complete, although the log lacks the newer entries.
  */
 public final class SyncedGrpc implements RpcType {
   private static final String GROUPS = "ninebark.groups";

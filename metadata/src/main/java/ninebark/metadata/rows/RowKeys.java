@@ -35,7 +35,7 @@ import ninebark.storagenode.StripeId;
  *            "D" bucket(8)                                  a deleted bucket with open uploads
  *            "L" bucket(8)                                  progress of its lifecycle pass
  *            "T" bucket(8)                                  it has versions of INTELLIGENT_TIERING
- *            "P" group(16)                                  a partition that has ended, and was taken
+ *            "P" group(16)                                  a partition that was absorbed
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
  *            "trimmed"                                      no rows of other partitions are left

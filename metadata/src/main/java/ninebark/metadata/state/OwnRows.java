@@ -33,7 +33,7 @@ public final class OwnRows implements Rows {
   }
 
   /** Returns true if a partition that was merged away still executes the query. */
-  public static boolean isForEnded(Query<?> query) {
+  public static boolean isForMerged(Query<?> query) {
     return query instanceof Query.ReadEndedPartition
         || query instanceof Query.ReadFeatureLevel
         || query instanceof Query.ReadFailedCommands;

@@ -70,7 +70,7 @@ public final class PartitionState {
   public static Optional<String> mergeObstacle(Rows rows) {
     return boundsOf(rows).own().isEmpty()
         ? Optional.of("it is the root partition")
-        : EndedPartition.obstacle(new Batch(new Draft(rows), 0));
+        : MergedPartition.obstacle(new Batch(new Draft(rows), 0));
   }
 
   static PartitionBounds boundsOf(IndexState state, Rows rows) {

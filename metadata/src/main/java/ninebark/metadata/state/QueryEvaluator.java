@@ -183,7 +183,7 @@ public record QueryEvaluator(Rows rows) {
           IndexState.of(rows).gcWatermark();
       case Query.CountUntrimmedPartitions _ -> PartitionTrim.isDone(rows) ? 0L : 1L;
       case Query.ListTransfers(long beforeMillis) -> Transfers.begunBefore(rows, beforeMillis);
-      case Query.ReadEndedPartition ended -> EndedPartition.read(rows);
+      case Query.ReadEndedPartition ended -> MergedPartition.read(rows);
       case Query.ReadPartitionBounds bounds -> PartitionState.boundsOf(rows);
       case Query.OfPartition _, Query.MeasurePartition _, Query.FindMiddle _ ->
           throw new IllegalArgumentException(

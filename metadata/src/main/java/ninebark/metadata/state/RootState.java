@@ -105,7 +105,7 @@ final class RootState {
       case Command.TrimPartition(int limit) -> PartitionTrim.evaluate(batch, limit);
       case Command.SplitPartition split -> PartitionState.split(batch, split);
       case Command.PlacePartition place -> PartitionState.place(batch, place);
-      case Command.EndPartition(var group) -> EndedPartition.end(batch, group);
+      case Command.EndPartition(var group) -> MergedPartition.end(batch, group);
       case Command.TakePartition(var group, var ended) -> takePartition(group, ended);
       case Command.CollectShare collect -> QuotaShares.collect(batch, collect);
       case Command.GrantShare grant -> done(() -> QuotaShares.grant(batch, grant));
@@ -127,7 +127,7 @@ final class RootState {
     if (!PartitionTrim.isDoneBehind(rows, batch.bounds())) {
       return new Reply.TakePartition(false);
     }
-    for (var deleted : PartitionMerge.take(batch, EndedPartition.decode(ended))) {
+    for (var deleted : PartitionMerge.take(batch, MergedPartition.decode(ended))) {
       copyBucket(new Command.CopyBucket(deleted, Optional.empty(), Optional.empty()));
     }
     return new Reply.TakePartition(true);

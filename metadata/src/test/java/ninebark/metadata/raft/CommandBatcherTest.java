@@ -29,6 +29,8 @@ import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.storagenode.ClientId;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -129,7 +131,8 @@ class CommandBatcherTest {
       var _ = threads.submit(() -> batcher.submit(List.of(COMMAND)));
       var sent = entries.take();
       startWaiting(batcher);
-      Thread.sleep(3_100);
+      // The deadlines of the two commands differ by more than those of one entry may.
+      Pace.pause(Duration.ofMillis(3_100));
       startWaiting(batcher);
 
       first.complete(done(sent));
@@ -142,9 +145,7 @@ class CommandBatcherTest {
   private static void startWaiting(CommandBatcher batcher) throws InterruptedException {
     var caller =
         Thread.startVirtualThread(new FutureTask<>(() -> batcher.submit(List.of(COMMAND))));
-    while (caller.getState() == Thread.State.RUNNABLE) {
-      Thread.sleep(1);
-    }
+    Waiting.await(() -> caller.getState() != Thread.State.RUNNABLE);
   }
 
   @Test
@@ -200,9 +201,7 @@ class CommandBatcherTest {
       for (int i = 0; i < 50; i++) {
         replies.add(threads.submit(() -> batcher.submit(List.of(COMMAND))));
       }
-      while (batcher.queued() < 50) {
-        Thread.onSpinWait();
-      }
+      Waiting.await(() -> batcher.queued() >= 50);
       first.complete(done(entries.getFirst()));
       for (var reply : replies) {
         assertThat(reply.get(30, TimeUnit.SECONDS)).containsExactly(new Reply.Done());
@@ -242,14 +241,11 @@ class CommandBatcherTest {
                       : CompletableFuture.completedFuture(done(entry));
                 })) {
       var _ = threads.submit(() -> batcher.submit(List.of(COMMAND)));
-      while (entries.isEmpty()) {
-        Thread.onSpinWait();
-      }
+      Waiting.await(() -> !entries.isEmpty());
       for (int i = 1; i <= 6; i++) {
         var _ = threads.submit(() -> submit(batcher, "flood", COMMAND));
-        while (batcher.queued() < i) {
-          Thread.onSpinWait();
-        }
+        int count = i;
+        Waiting.await(() -> batcher.queued() >= count);
       }
       assertThatThrownBy(() -> submit(batcher, "flood", COMMAND))
           .isInstanceOf(IndexBusyException.class);
@@ -257,9 +253,7 @@ class CommandBatcherTest {
           threads.submit(
               () ->
                   submit(batcher, "other", CommandFormat.encode(new Command.RaiseGcWatermark(2))));
-      while (batcher.queued() < 7) {
-        Thread.onSpinWait();
-      }
+      Waiting.await(() -> batcher.queued() >= 7);
       first.complete(done(entries.getFirst()));
       other.get(30, TimeUnit.SECONDS);
     }

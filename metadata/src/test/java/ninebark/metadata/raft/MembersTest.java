@@ -183,9 +183,9 @@ class MembersTest {
         .orElseThrow();
   }
 
-  /** Ratis repeats a request if the first response is late. */
+  /** Ratis retries a request if the first response is late. */
   @Test
-  void a_repeated_membership_change_succeeds() throws Exception {
+  void a_retried_membership_change_succeeds() throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
       group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
@@ -325,7 +325,7 @@ class MembersTest {
         fill(remote, bucket, "moved", 5);
         group.commonHash();
 
-        // With one of three replicas offline, another one must not be removed.
+        // With one of three replicas offline, a second replica must not be removed.
         var offline = group.follower();
         group.stop(offline);
         var present = now.stream().filter(id -> !id.equals(offline)).toList();

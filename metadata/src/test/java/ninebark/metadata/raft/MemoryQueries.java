@@ -16,10 +16,10 @@ import ninebark.metadata.state.QueryEvaluator;
 /**
  * Executes queries as the leader of a partition does, on rows in memory.
  *
- * @param settings used if this is not the first partition
+ * @param settings used if this is not the root partition
  */
 public record MemoryQueries(Rows rows, Settings settings) {
-  /** The replica of the first partition on the same server. */
+  /** The replica of the root partition on the same server. */
   public interface Settings {
     /** Returns its rows; empty if they may lack acknowledged settings. */
     Optional<? extends Rows> ifCurrent() throws IOException;
@@ -39,7 +39,7 @@ public record MemoryQueries(Rows rows, Settings settings) {
   @SuppressWarnings("unchecked") // The result has the type that the query declares.
   <R> R evaluate(Query<R> query) throws IOException {
     var bounds = PartitionState.boundsOf(rows);
-    if (bounds.hasEnded() && !OwnRows.isForEnded(query)) {
+    if (bounds.hasEnded() && !OwnRows.isForMerged(query)) {
       throw new MovedException(Optional.empty());
     }
     RenamingException.requireNone(query, rows, bounds);

@@ -72,7 +72,7 @@ class PartitionRateTest {
     }
   }
 
-  /** Splits the first partition while it is empty, and so needs only these replicas. */
+  /** Splits the root partition while it is empty, and so needs only these replicas. */
   private static void split(
       Index index, Bucket bucket, String from, List<Partition.Replica> replicas)
       throws IOException {

@@ -26,6 +26,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -161,7 +162,7 @@ class PartitionReplicaTest {
   }
 
   @Test
-  void a_damaged_replica_is_resynced_and_the_first_partition_keeps_its_files() throws Exception {
+  void a_damaged_replica_is_resynced_and_the_root_partition_keeps_its_files() throws Exception {
     start(3);
     var all = Set.of("r1", "r2", "r3");
     var load = load();
@@ -292,10 +293,10 @@ class PartitionReplicaTest {
         var leaver = List.copyOf(new TreeSet<>(ids)).get(random.nextInt(ids.size()));
         ids = replaced(ids, leaver, others.get(random.nextInt(others.size())));
         place(ids);
-        Thread.sleep(random.nextInt(2_000));
+        Pace.pause(Duration.ofMillis(random.nextInt(2_000)));
         var restarted = all.get(random.nextInt(all.size()));
         servers.stop(restarted);
-        Thread.sleep(random.nextInt(4_000));
+        Pace.pause(Duration.ofMillis(random.nextInt(4_000)));
         servers.start(restarted);
         awaitReplicas(ids);
         load.untilAllWritten(System.nanoTime());

@@ -61,7 +61,7 @@ class PartitionSettingsTest {
           }
           assertThat(reads).isPositive();
           System.out.printf(
-              "MEASURED %d reads during %d changes of rights, %d asked the first partition%n",
+              "MEASURED %d reads during %d changes of rights, %d asked the root partition%n",
               reads, CHANGES, queriesOfFirst(meters));
         }
       }
@@ -75,7 +75,7 @@ class PartitionSettingsTest {
         .sum();
   }
 
-  /** Changes rights again and again, also while the first partition gets another leader. */
+  /** Changes rights again and again, also while the root partition gets another leader. */
   private static void revoke(
       PartitionedIndex index,
       Query.ReadAccessState read,

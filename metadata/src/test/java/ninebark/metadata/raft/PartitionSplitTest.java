@@ -225,7 +225,7 @@ class PartitionSplitTest {
                 both,
                 Optional.of(Role.FOLLOWER),
                 Role.LEADER),
-            // The late replica must continue the log of the other one.
+            // The late replica must continue the log of the other replica.
             new PartitionCrash(
                 Change.SPLIT, Optional.empty(), true, both, Optional.empty(), Role.LEADER),
             new PartitionCrash(
@@ -280,7 +280,7 @@ class PartitionSplitTest {
   @Test
   @Tag("soak")
   void partitions_are_merged_under_load() throws Exception {
-    // So partitions that have ended are removed soon.
+    // So partitions that were merged away are removed soon.
     var limits = IndexLimits.DEFAULT.withSubmitTimeout(Duration.ofMillis(500));
     try (var replicas = new TestGroup(folder, 3, limits)) {
       replicas.startAll();
@@ -310,7 +310,7 @@ class PartitionSplitTest {
       for (var replica : replicas.group.peers()) {
         var partitions = replicas.folderOf(replica.id()).resolve("partitions");
         TestGroup.awaitPatiently(
-            "no files of partitions that have ended",
+            "no files of partitions that were merged away",
             () -> {
               try (var left = Files.list(partitions)) {
                 return left.findAny().isEmpty() ? true : null;

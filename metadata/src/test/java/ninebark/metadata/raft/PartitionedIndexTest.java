@@ -354,7 +354,7 @@ class PartitionedIndexTest {
       return true;
     }
 
-    /** Lets a consumer receive all changes of a bucket from now on, and another one some. */
+    /** Lets a consumer receive all changes of a bucket from now on, and a second consumer some. */
     private void addConsumers(Bucket bucket) throws IOException {
       boolean isNew = !split.findBucket(bucket.name().value()).orElseThrow().hasConsumers();
       var names = random.nextBoolean() ? Set.of(CONSUMER) : Set.of(CONSUMER, "other");
@@ -380,7 +380,7 @@ class PartitionedIndexTest {
     private boolean receive() throws IOException {
       try {
         return receiveAll();
-      } catch (EndedException merged) {
+      } catch (MergedAwayException merged) {
         return false;
       }
     }
@@ -514,7 +514,7 @@ class PartitionedIndexTest {
       }
     }
 
-    /** Renames an object. If the gateway ends meanwhile, another one finishes what it began. */
+    /** Renames an object. If the gateway ends meanwhile, another gateway finishes what it began. */
     private void rename(Bucket bucket) throws IOException {
       authorize(bucket);
       var rename =
@@ -571,7 +571,7 @@ class PartitionedIndexTest {
       }
     }
 
-    /** Deletes a bucket, if it is empty, and creates another one. */
+    /** Deletes a bucket, if it is empty, and creates a new bucket. */
     private void replaceBucket(Bucket bucket) throws IOException {
       if (random.nextInt(3) == 0) {
         for (var entry : versions(split, bucket, 1000)) {
@@ -886,7 +886,7 @@ class PartitionedIndexTest {
       }
     }
 
-    /** Splits any partition; a repetition changes nothing. */
+    /** Splits any partition; the command is idempotent. */
     private void split() throws IOException {
       var from = new KeyPosition(bucket().id(), key());
       var command = new Command.SplitPartition(from, new UUID(1, ++serial), List.of());
@@ -899,7 +899,7 @@ class PartitionedIndexTest {
 
     /**
      * Merges any partition with the one before it. If the gateway ends meanwhile, the next request
-     * of another one finishes that.
+     * of another gateway finishes that.
      */
     private void merge() throws IOException {
       var groups = List.copyOf(partitions.keySet());
@@ -1020,7 +1020,7 @@ class PartitionedIndexTest {
       return merged(first().rows.copy());
     }
 
-    /** Adds the other partitions to rows of the first one, which may be older. */
+    /** Adds the other partitions to rows of the root partition, which may be older. */
     private MemoryRows merged(MemoryRows merged) throws IOException {
       for (var next = PartitionState.boundsOf(merged).next();
           next.isPresent();
@@ -1121,7 +1121,7 @@ class PartitionedIndexTest {
         new Command.CreateUpload(
             id, key, upload, 7, "STANDARD", OWNER, List.of(), Optional.empty()));
     run.both(new Command.PutPart(id, key, upload, 1, etag, 100, List.of(), run.stripes(1)));
-    // The first partition is not trimmed, so it still has the row of the upload.
+    // The root partition is not trimmed, so it still has the row of the upload.
     var from = new KeyPosition(id, Run.key(KEYS / 2));
     run.split.submit(new Command.SplitPartition(from, new UUID(1, 1), List.of()));
     var parts = List.of(new Command.CompletedPart(1, etag));
@@ -1609,7 +1609,7 @@ class PartitionedIndexTest {
     var runs = new ArrayList<Run>();
     for (int partitionCount : List.of(1, 10, 1_000)) {
       var run = new Run(1);
-      // The first partition gets no keys: for each of its entries, the test copies its rows.
+      // The root partition gets no keys: for each of its entries, the test copies its rows.
       for (int number = 0; number < partitionCount; number++) {
         var from =
             new KeyPosition(
@@ -1736,7 +1736,7 @@ class PartitionedIndexTest {
     }
     assertThat(partitionCount).isGreaterThan(seedCount);
     assertThat(mergeCount).isGreaterThan(seedCount);
-    assertThat(currentCount).as("settings read without the first partition").isPositive();
+    assertThat(currentCount).as("settings read without the root partition").isPositive();
     assertThat(outdatedCount).as("settings known to be old").isPositive();
   }
 }

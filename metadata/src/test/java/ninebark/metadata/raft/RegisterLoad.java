@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -23,6 +24,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.KeyHistory;
 import ninebark.metadata.fixture.KeyHistory.Step;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.fixture.Pace;
 
 /**
  * Clients that write, delete and read the same keys until they are closed. The results must be
@@ -95,7 +97,7 @@ final class RegisterLoad implements AutoCloseable {
               default -> writeOnce(index, key(register).value() + "-once-" + number + "-" + i);
             }
             slowest.accumulateAndGet(register, (System.nanoTime() - called) / 1_000_000, Math::max);
-            Thread.sleep(random.nextInt(maxPauseMillis));
+            Pace.pause(Duration.ofMillis(random.nextInt(maxPauseMillis)));
           }
         });
   }

@@ -115,7 +115,7 @@ class SelfRepairingIndexTest {
         awaitWhole(group, repaired);
         assertThat(group.folderOf(id).resolve("resync")).doesNotExist();
 
-        // The replica counts again: the group works without another one.
+        // The replica counts again: the group works while another replica is offline.
         group.stop(id.equals("r1") ? "r2" : "r1");
         fill(remote, "b", 5);
         awaitWhole(group, repaired);

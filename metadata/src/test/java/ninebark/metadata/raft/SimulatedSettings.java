@@ -17,7 +17,7 @@ import ninebark.metadata.rows.Family;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * The settings as the leaders of partitions read them: from a replica of the first partition on
+ * The settings as the leaders of partitions read them: from a replica of the root partition on
  * their server. An entry is acknowledged when a majority of the servers has it in its log, and the
  * others receive it later. Each applies it at any time after that. Threads: one.
  */
@@ -77,7 +77,7 @@ final class SimulatedSettings {
     }
   }
 
-  /** Adds an entry of the first partition, which has these rows after it. */
+  /** Adds an entry of the root partition, which has these rows after it. */
   void add(List<? extends Command<?>> commands, MemoryRows rows) {
     if (random.nextInt(4) == 0) {
       // A leader fails before a majority has its last entries, which others replace.

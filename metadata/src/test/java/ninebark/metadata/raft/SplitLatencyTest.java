@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
@@ -24,6 +23,7 @@ import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,7 +99,7 @@ class SplitLatencyTest {
         clients.add(threads.submit(() -> work(index, bucket, left, endNanos, staying)));
         clients.add(threads.submit(() -> work(index, bucket, right, endNanos, moving)));
       }
-      Thread.sleep(Duration.ofNanos(splitNanos - System.nanoTime()));
+      Pace.pause(Duration.ofNanos(splitNanos - System.nanoTime()));
       var from = new KeyPosition(bucket.id(), new ObjectKey(prefix + "b"));
       assertThat(
               index.submit(new Command.SplitPartition(from, UUID.randomUUID(), group.replicas())))
@@ -128,7 +128,7 @@ class SplitLatencyTest {
     long first = System.nanoTime() + ThreadLocalRandom.current().nextLong(INTERVAL_NANOS + 1);
     while (System.nanoTime() < endNanos) {
       long began = INTERVAL_NANOS == 0 ? System.nanoTime() : first + count * INTERVAL_NANOS;
-      TimeUnit.NANOSECONDS.sleep(began - System.nanoTime());
+      Pace.pause(Duration.ofNanos(began - System.nanoTime()));
       var key = prefix + count++;
       index.submit(RaftIndexTest.put(bucket, key, "x".repeat(300)));
       long written = System.nanoTime();

@@ -14,12 +14,15 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.RocksMemory;
 
 /** Replicas of one group in this process, on loopback, each with its own folder. */
@@ -223,20 +226,22 @@ public final class TestGroup implements AutoCloseable {
 
   private static <T> T await(Duration atMost, String description, Callable<T> value)
       throws Exception {
-    return await(atMost, Duration.ofMillis(10), description, value);
+    return Waiting.awaitValue(atMost, () -> description, () -> Optional.ofNullable(value.call()));
   }
 
+  /** The same for a value that is costly to find, so that attempts need an interval. */
   static <T> T await(Duration atMost, Duration interval, String description, Callable<T> value)
       throws Exception {
-    long deadline = System.nanoTime() + atMost.toNanos();
-    while (System.nanoTime() - deadline < 0) {
-      var found = value.call();
-      if (found != null) {
-        return found;
-      }
-      Thread.sleep(interval);
-    }
-    throw new AssertionError("missing after %s: %s".formatted(atMost, description));
+    return await(
+        atMost,
+        description,
+        () -> {
+          var found = value.call();
+          if (found == null) {
+            Pace.pause(interval);
+          }
+          return found;
+        });
   }
 
   private interface Action<T> {

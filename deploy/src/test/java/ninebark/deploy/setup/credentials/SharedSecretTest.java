@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that half of the disks restore a secret, and that one reveals nothing. */
+/** Tests that half of the disks restore a secret, and that a single disk reveals nothing. */
 class SharedSecretTest {
   private static final String TEXT = "0123456789abcdef\n";
 

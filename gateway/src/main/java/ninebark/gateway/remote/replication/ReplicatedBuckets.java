@@ -270,7 +270,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       if (others.stream().anyMatch(rule -> destination(rule).equals(other.arn()))
           && other.form().getClass().equals(target.form().getClass())) {
         throw new IOException(
-            "it is copied to %s already; if that has moved, end it with 'ninebark replicate stop --buckets %s --to %s'"
+            "it is replicated to %s already; if that has moved, end it with 'ninebark replicate stop --buckets %s --to %s'"
                 .formatted(
                     ReplicationTarget.address(other.arn()), bucket.name(), other.endpoint()));
       }

@@ -24,7 +24,7 @@ import ninebark.metadata.rows.Rows;
  * Merges a partition away, so that its predecessor absorbs it with one command. That has all its
  * rows, so only a small partition can end.
  */
-final class EndedPartition {
+final class MergedPartition {
   /** Most bytes of the rows. A replica adds them within some 200 ms. */
   private static final int MAX_BYTES = 1 << 20;
 
@@ -48,7 +48,7 @@ final class EndedPartition {
   private final List<PackedRows.OfFamily> packed = new ArrayList<>();
   private long left = MAX_BYTES;
 
-  private EndedPartition(Rows rows) {
+  private MergedPartition(Rows rows) {
     this.rows = rows;
   }
 
@@ -89,7 +89,7 @@ final class EndedPartition {
                 .orElse("changes of a deleted bucket are not delivered yet"));
       }
     }
-    return new EndedPartition(rows).pack(batch.bounds())
+    return new MergedPartition(rows).pack(batch.bounds())
         ? Optional.empty()
         : Optional.of("it has more than " + (MAX_BYTES >> 20) + " MiB of rows");
   }
@@ -100,7 +100,7 @@ final class EndedPartition {
     if (!bounds.hasEnded()) {
       return Optional.empty();
     }
-    var ended = new EndedPartition(rows);
+    var ended = new MergedPartition(rows);
     // Its clock and the replies to retried entries still change, but they need no room.
     ended.left = Long.MAX_VALUE;
     ended.pack(bounds);
