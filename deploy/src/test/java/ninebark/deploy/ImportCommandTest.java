@@ -203,7 +203,7 @@ class ImportCommandTest {
   }
 
   @Test
-  void a_repeated_import_changes_nothing_and_adds_what_is_new() throws Exception {
+  void an_import_is_idempotent_and_adds_what_is_new() throws Exception {
     var file = archive(ARCHIVE).toString();
     try (var store = TestStore.start(folder.resolve("data"), "");
         var root = store.client();

@@ -74,7 +74,13 @@ public final class Transfers {
           case Query.ListObjects list -> withPrefix(rows, list.bucket(), list.prefix());
           case Query.ListVersions list -> withPrefix(rows, list.bucket(), list.prefix());
           case Query.ListChangedObjects list -> withPrefix(rows, list.bucket(), list.prefix());
-          default -> Stream.<Transfer>empty();
+          case Query.ListUploads _,
+              Query.ListLifecycleCandidates _,
+              Query.OfKey<?> _,
+              Query.OfRoot<?> _,
+              Query.OfReplica<?> _,
+              Query.OfAllPartitions<?> _ ->
+              Stream.<Transfer>empty();
         };
     // Until a split is trimmed, there are old rows of other partitions.
     return found

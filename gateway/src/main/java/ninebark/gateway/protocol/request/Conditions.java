@@ -167,7 +167,7 @@ public final class Conditions {
     };
   }
 
-  /** Returns true if the result of a condition tells more about an object than its existence. */
+  /** Returns true if the result of a condition reveals more about an object than its existence. */
   public static boolean revealsObject(Precondition precondition) {
     return switch (precondition) {
       case Precondition.None _, Precondition.Absent _, Precondition.Present _ -> false;
