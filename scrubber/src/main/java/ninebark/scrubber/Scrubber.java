@@ -18,7 +18,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
 import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.check.RedundancyVerifier;
-import ninebark.scrubber.failures.FailureMonitor;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.JournalRecord;
@@ -28,6 +27,7 @@ import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
+import ninebark.scrubber.statistics.StatisticsCollector;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.DiskId;
@@ -52,7 +52,7 @@ public record Scrubber(
     ConsistencyChecker check,
     RedundancyVerifier verifier,
     MissingShardReports missingShards,
-    FailureMonitor failureMonitor,
+    StatisticsCollector statistics,
     ClientLoad load)
     implements Worker.Owner, DamageListener, AutoCloseable {
   /**
@@ -127,8 +127,8 @@ public record Scrubber(
             opened.journal()::append,
             opened.memory(),
             meters);
-    var failureMonitor =
-        new FailureMonitor(
+    var statistics =
+        new StatisticsCollector(
             map,
             reachable,
             () ->
@@ -141,11 +141,11 @@ public record Scrubber(
             clock,
             opened.journal()::append,
             opened.memory(),
-            () -> new FailureMonitor.Readings(scrub.damageCount(), repair.totals()));
+            () -> new StatisticsCollector.Readings(scrub.damageCount(), repair.totals()));
     journalContent.repair = Optional.of(repair);
     journalContent.scrub = Optional.of(scrub);
     journalContent.check = Optional.of(check);
-    journalContent.failureMonitor = Optional.of(failureMonitor);
+    journalContent.statistics = Optional.of(statistics);
     return new Scrubber(
         opened.journal(),
         repair,
@@ -153,7 +153,7 @@ public record Scrubber(
         check,
         new RedundancyVerifier(map, reachable, referenceState, repair, isBackgroundLeader, clock),
         new MissingShardReports(map, repair::losses, referenceState),
-        failureMonitor,
+        statistics,
         load);
   }
 
@@ -162,7 +162,7 @@ public record Scrubber(
     volatile Optional<Repairer> repair = Optional.empty();
     volatile Optional<ScrubScheduler> scrub = Optional.empty();
     volatile Optional<ConsistencyChecker> check = Optional.empty();
-    volatile Optional<FailureMonitor> failureMonitor = Optional.empty();
+    volatile Optional<StatisticsCollector> statistics = Optional.empty();
 
     @Override
     public Collection<JournalRecord> get() {
@@ -171,7 +171,7 @@ public record Scrubber(
           known -> known.losses().forEach(loss -> records.add(new JournalRecord.Lost(loss))));
       scrub.ifPresent(known -> records.addAll(known.records()));
       check.ifPresent(known -> records.addAll(known.records()));
-      failureMonitor.ifPresent(known -> records.addAll(known.records()));
+      statistics.ifPresent(known -> records.addAll(known.records()));
       return records;
     }
   }
@@ -182,7 +182,7 @@ public record Scrubber(
     check.start();
     verifier.start();
     missingShards.start();
-    failureMonitor.begin();
+    statistics.begin();
   }
 
   @Override
@@ -203,12 +203,12 @@ public record Scrubber(
 
   @Override
   public List<Worker> workers() {
-    return Worker.Owner.all(repair, scrub, check, verifier, missingShards, failureMonitor);
+    return Worker.Owner.all(repair, scrub, check, verifier, missingShards, statistics);
   }
 
   @Override
   public void close() throws IOException {
-    failureMonitor.close();
+    statistics.close();
     missingShards.close();
     verifier.close();
     check.close();

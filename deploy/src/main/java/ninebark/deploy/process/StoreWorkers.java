@@ -23,7 +23,7 @@ import ninebark.metadata.lease.BackgroundLeader;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.scrubber.Scrubber;
-import ninebark.scrubber.rebalance.DiskFailover;
+import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.storagenode.DiskStatus;

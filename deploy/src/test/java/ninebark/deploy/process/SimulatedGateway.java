@@ -67,7 +67,7 @@ import ninebark.metadata.lease.BackgroundLeader;
 import ninebark.metadata.lifecycle.TieringConfig;
 import ninebark.metadata.partition.PartitionSplit;
 import ninebark.scrubber.Scrubber;
-import ninebark.scrubber.rebalance.DiskFailover;
+import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.rebalance.RebalanceConfig;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;

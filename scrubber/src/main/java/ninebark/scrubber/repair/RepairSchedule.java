@@ -77,7 +77,7 @@ final class RepairSchedule {
   private final RepairConfig config;
   private final RepairQueue queue;
   private final RepairThrottle throttle;
-  private final OfflineDisks offlineDisks;
+  private final NetworkFaultDetector offlineDisks;
 
   /** Repairs that are not abandoned, by stripe. */
   private final Map<StripeKey, Running> running = new HashMap<>();
@@ -97,7 +97,7 @@ final class RepairSchedule {
     this.config = config;
     queue = new RepairQueue(config.internal().queueCount());
     throttle = new RepairThrottle(config);
-    offlineDisks = new OfflineDisks(config);
+    offlineDisks = new NetworkFaultDetector(config);
   }
 
   /**

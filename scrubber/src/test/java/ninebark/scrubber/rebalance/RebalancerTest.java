@@ -18,6 +18,7 @@ import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
+import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.storagenode.ClusterMap;

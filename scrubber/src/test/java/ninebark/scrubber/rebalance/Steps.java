@@ -1,6 +1,7 @@
 package ninebark.scrubber.rebalance;
 
 import java.io.IOException;
+import ninebark.scrubber.failover.DiskFailover;
 
 /** Lets tests of other packages run single steps of rebalancing. */
 public final class Steps {

@@ -87,7 +87,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         () ->
             new LiveClaims.Snapshot(
                 map.get(),
-                scrubber.failureMonitor().failureStatistics(),
+                scrubber.statistics().failureStatistics(),
                 grace,
                 scrubber.scrub().status().disks().stream()
                     .map(disk -> Duration.between(disk.oldestUnverified(), clock.instant()))

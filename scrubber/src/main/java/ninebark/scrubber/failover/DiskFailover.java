@@ -1,4 +1,4 @@
-package ninebark.scrubber.rebalance;
+package ninebark.scrubber.failover;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -109,7 +109,7 @@ public final class DiskFailover implements Worker.Owner, AutoCloseable {
     return pollInterval;
   }
 
-  void update() throws IOException {
+  public void update() throws IOException {
     map.refresh();
     noteDisks();
     var now = map.get();

@@ -1,4 +1,4 @@
-package ninebark.scrubber.failures;
+package ninebark.scrubber.statistics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class FailureMonitorTest {
+class StatisticsCollectorTest {
   private static final int DISKS = 8;
   private static final Duration GRACE = Duration.ofMinutes(15);
 
@@ -30,18 +30,18 @@ class FailureMonitorTest {
   private final MemoryCluster cluster = new MemoryCluster(Scheme.rs(4, 2), DISKS, 2, new Random(1));
   private Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private ClusterMap map = cluster.map;
-  private static final FailureMonitor.Readings NONE =
-      new FailureMonitor.Readings(0, new Repairer.Totals(0, 0, 0));
-  private FailureMonitor.Readings readings = NONE;
+  private static final StatisticsCollector.Readings NONE =
+      new StatisticsCollector.Readings(0, new Repairer.Totals(0, 0, 0));
+  private StatisticsCollector.Readings readings = NONE;
   private Journal journal;
-  private FailureMonitor monitor;
+  private StatisticsCollector monitor;
 
   @BeforeEach
   void open() throws IOException {
     var opened = Journal.open(new RealDiskFiles(folder), new UUID(1, 2), List::of);
     journal = opened.journal();
     monitor =
-        new FailureMonitor(
+        new StatisticsCollector(
             () -> map,
             cluster::disk,
             () -> 1000,
@@ -128,7 +128,7 @@ class FailureMonitorTest {
   @Test
   void repairs_and_damage_add_up_over_restarts() throws IOException {
     for (int life = 0; life < 2; life++) {
-      readings = new FailureMonitor.Readings(3, new Repairer.Totals(1, 30_000, 10_000));
+      readings = new StatisticsCollector.Readings(3, new Repairer.Totals(1, 30_000, 10_000));
       minutes(1);
       restart();
     }

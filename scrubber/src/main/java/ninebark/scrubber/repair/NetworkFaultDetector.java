@@ -14,14 +14,14 @@ import ninebark.storagenode.DiskId;
  *
  * <p>Threads: one at a time.
  */
-final class OfflineDisks {
+final class NetworkFaultDetector {
   private final int eventPercent;
   private final Duration eventWindow;
   private final Duration grace;
   private final Map<DiskId, Long> since = new HashMap<>();
   private Optional<Long> eventBegan = Optional.empty();
 
-  OfflineDisks(RepairConfig config) {
+  NetworkFaultDetector(RepairConfig config) {
     eventPercent = config.networkFaultPercent();
     eventWindow = RepairConfig.NETWORK_FAULT_WINDOW;
     grace = config.grace();

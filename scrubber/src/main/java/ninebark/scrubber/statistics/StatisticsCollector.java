@@ -1,4 +1,4 @@
-package ninebark.scrubber.failures;
+package ninebark.scrubber.statistics;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: a virtual thread of its own; the public methods are safe for any.
  */
-public final class FailureMonitor implements Worker.Owner, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(FailureMonitor.class);
+public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StatisticsCollector.class);
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   /**
@@ -76,7 +76,7 @@ public final class FailureMonitor implements Worker.Owner, AutoCloseable {
    * @param memory the state that the journal kept
    * @param readings returns what scrubbing and repair have counted
    */
-  public FailureMonitor(
+  public StatisticsCollector(
       Supplier<ClusterMap> map,
       Function<DiskId, Optional<ShardDisk>> disks,
       LongSupplier shardCount,
