@@ -1,4 +1,4 @@
-package ninebark.storagenode.metrics;
+package ninebark.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +8,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.storagenode.metrics.GaugeTable;
 import org.junit.jupiter.api.Test;
 
 class GaugeTableTest {
