@@ -156,12 +156,8 @@ public record ReplicationDocument(List<Rule> rules) {
     SHAPE.check(root);
     var rules = new ArrayList<Rule>();
     var priorities = new HashSet<String>();
-    var ids = new HashSet<String>();
     for (var element : root.all("Rule")) {
       var rule = rule(element);
-      if (!rule.id().isEmpty() && !ids.add(rule.id())) {
-        throw S3Error.invalidArgument("Rule Id must be unique", "RuleId", rule.id());
-      }
       if (isOfFirstVersion(element)) {
         refuseOverlap(rule, rules);
       } else if (!priorities.add(rule.priority() + " " + rule.destination())) {

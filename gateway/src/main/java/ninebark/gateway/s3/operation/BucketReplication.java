@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
@@ -19,6 +20,13 @@ record BucketReplication(Backend backend) {
     var text = RequestDocument.text(request, backend);
     var document = ReplicationDocument.KIND.parser().apply(text);
     var rules = document.rules();
+    // Not in the parser, which also reads stored documents.
+    var ids = new HashSet<String>();
+    for (var rule : rules) {
+      if (!rule.id().isEmpty() && !ids.add(rule.id())) {
+        throw S3Error.invalidArgument("Rule Id must be unique", "RuleId", rule.id());
+      }
+    }
     if (request.bucket().versioning() != Versioning.ENABLED) {
       throw S3Error.INVALID_REQUEST.because(
           "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
