@@ -271,6 +271,8 @@ class WebConnectionsTest {
         var refusing = open(url, other)) {
       assertThat(List.of(post(trusting), post(trusting))).containsOnly("200 ");
       assertThatThrownBy(() -> post(refusing)).hasMessageContaining("PKIX path");
+      trusting.checkConnection();
+      assertThatThrownBy(refusing::checkConnection).hasMessageContaining("PKIX path");
     } finally {
       secure.stop(0);
     }
