@@ -244,6 +244,11 @@ record ObjectTransfers(Index index) {
     var _ = index.submit(new Command.Requested(requester, Optional.empty(), end));
   }
 
+  private boolean isOpen(Transfer transfer) throws IOException {
+    return index.query(new Query.ListTransfers(Long.MAX_VALUE)).stream()
+        .anyMatch(open -> open.upload().equals(transfer.upload()));
+  }
+
   private void copyAnnotations(Transfer transfer, Reply.CompleteUpload.Completed target)
       throws IOException {
     var bucket = transfer.bucket();
@@ -268,6 +273,10 @@ record ObjectTransfers(Index index) {
                         bucket, transfer.source(), VersionSelector.CURRENT, info.name()))
                 .hit()
                 .flatMap(each -> each);
+        if (!isOpen(transfer)) {
+          // Another gateway has finished it, and the source's name may belong to a newer object.
+          return;
+        }
         if (found.isPresent()) {
           // Another object may have replaced the target already.
           var _ =

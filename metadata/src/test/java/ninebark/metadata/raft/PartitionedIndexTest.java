@@ -1193,6 +1193,51 @@ class PartitionedIndexTest {
   }
 
   @Test
+  void a_stalled_rename_takes_no_annotation_of_a_newer_object() throws Exception {
+    var run = new Run(1);
+    var id = run.buckets.getFirst().id();
+    var target = Run.key(KEYS - 1);
+    var current = VersionSelector.CURRENT;
+    run.split.submit(run.striped(id, 0, "STANDARD"));
+    var first = run.first();
+    var _ = run.splitAt(run.buckets.getFirst(), KEYS / 2);
+    first.meanwhile.put(
+        Query.ListAnnotations.class,
+        () -> {
+          run.gateway().finishTransfers(Long.MAX_VALUE);
+          run.gateway().submit(run.striped(id, 0, "STANDARD"));
+          run.gateway()
+              .submit(
+                  new Command.PutAnnotation(
+                      id,
+                      Run.key(0),
+                      current,
+                      "note",
+                      new ETag("a"),
+                      10,
+                      List.of(),
+                      run.stripes(1),
+                      Precondition.NONE));
+        });
+
+    run.split.submit(
+        new Command.RenameObject(id, target, Run.key(0), Precondition.NONE, Precondition.NONE));
+
+    assertThat(
+            run.split
+                .query(new Query.ReadAnnotation(id, Run.key(0), current, "note"))
+                .hit()
+                .orElseThrow())
+        .isPresent();
+    assertThat(
+            run.split
+                .query(new Query.ReadAnnotation(id, target, current, "note"))
+                .hit()
+                .orElseThrow())
+        .isEmpty();
+  }
+
+  @Test
   void a_reader_of_the_source_does_not_cancel_a_rename() throws Exception {
     var run = new Run(1);
     var bucket = run.buckets.getFirst();
