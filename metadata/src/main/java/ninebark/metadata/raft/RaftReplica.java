@@ -68,6 +68,9 @@ final class RaftReplica implements AutoCloseable {
 
   private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(1);
 
+  /** Longest wait for entries to be applied before the replica is closed. */
+  private static final Duration UPDATER_TIMEOUT = Duration.ofSeconds(5);
+
   /** Longer than resyncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
@@ -673,8 +676,32 @@ final class RaftReplica implements AutoCloseable {
     server.getServerRpc().close();
   }
 
+  /**
+   * Waits until the known entries are applied, or one has failed. If an entry fails after Ratis has
+   * begun to close, its updater spins and the close never ends (Ratis 3.3.0, StateMachineUpdater).
+   */
+  private void awaitUpdater() {
+    var deadline = Deadline.after(UPDATER_TIMEOUT);
+    try {
+      var log = division.getRaftLog();
+      // A single replica commits all that it has appended.
+      long last =
+          stateMachine.isStandalone() ? log.getNextIndex() - 1 : log.getLastCommittedIndex();
+      while (division.getInfo().isAlive()
+          && division.getInfo().getLastAppliedIndex() < last
+          && deadline.left().isPositive()) {
+        Thread.sleep(1);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   @Override
   public void close() throws IOException {
+    if (division.getInfo().isAlive()) {
+      awaitUpdater();
+    }
     if (isRoot) {
       server.close();
     } else {
