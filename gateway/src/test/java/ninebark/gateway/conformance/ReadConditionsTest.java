@@ -6,6 +6,7 @@ import java.time.Instant;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +31,8 @@ class ReadConditionsTest {
     TestBuckets.make(http, "reads");
     etag = http.put("/reads/k", BODY, "cache-control: max-age=7").header("etag");
     modified = HttpDates.parse(http.head("/reads/k").header("last-modified")).orElseThrow();
+    // If-Modified-Since ignores a date in the future.
+    Waiting.await(() -> Instant.now().isAfter(modified.plusSeconds(1)));
   }
 
   @AfterAll
