@@ -35,7 +35,7 @@ import ninebark.deploy.admin.user.UserCommand;
 import ninebark.deploy.admin.watch.WatchCommand;
 import ninebark.deploy.process.CarrierThreads;
 import ninebark.deploy.process.Version;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.gateway.client.LocalClient;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Health probe of the gateway: a signed request to its own port. Only a response to it proves that

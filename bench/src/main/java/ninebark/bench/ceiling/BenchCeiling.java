@@ -14,7 +14,7 @@ import ninebark.bench.report.Report.Ceiling;
 import ninebark.bench.report.Summary;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.ByteSize;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

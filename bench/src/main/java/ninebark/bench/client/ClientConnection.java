@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.Optional;
 import java.util.function.Consumer;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * One keep-alive connection with one request at a time. It reconnects if it was closed between

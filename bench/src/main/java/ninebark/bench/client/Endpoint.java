@@ -2,7 +2,7 @@ package ninebark.bench.client;
 
 import java.net.URI;
 import java.net.URISyntaxException;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -11,7 +11,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.net.ProtocolException;
 import java.util.Arrays;
 import java.util.Optional;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Collects or verifies the responses of one connection, one after the other. Threads: one. */
 final class ResponseReader {

@@ -2,7 +2,7 @@ package ninebark.bench.load;
 
 import java.util.Locale;
 import java.util.SplittableRandom;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -16,7 +16,7 @@ import ninebark.bench.ceiling.Ceilings;
 import ninebark.bench.load.BenchS3;
 import ninebark.bench.report.Report;
 import ninebark.bench.report.Summary;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

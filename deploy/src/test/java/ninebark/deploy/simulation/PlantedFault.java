@@ -6,7 +6,7 @@ package ninebark.deploy.simulation;
 enum PlantedFault {
   /** Shards that a lost handoff disk took stay missing. */
   LOST_HANDOFF(
-      "scrubber/src/main/java/ninebark/scrubber/rebalance/DiskFailover.java",
+      "scrubber/src/main/java/ninebark/scrubber/failover/DiskFailover.java",
       ": HandoffDisks.release(current, lost);",
       ": Optional.<ClusterMap>empty();"),
 

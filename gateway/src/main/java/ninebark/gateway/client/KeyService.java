@@ -17,7 +17,7 @@ import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.gateway.http.message.Headers;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;

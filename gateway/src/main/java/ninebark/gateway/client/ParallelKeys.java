@@ -5,7 +5,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Works on a limited number of keys at the same time. Threads: one. */
 public final class ParallelKeys implements AutoCloseable {

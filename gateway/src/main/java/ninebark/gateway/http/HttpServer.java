@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** An HTTP listener and its connections. Threads: safe. */
 public final class HttpServer {

@@ -43,7 +43,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.message.Headers;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Connections to one web server, which stay open between requests. For small messages, the JDK's

@@ -3,7 +3,7 @@ package ninebark.gateway.record;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Counts requests that recently failed with a server error. Threads: safe. */
 public final class RequestFailures {

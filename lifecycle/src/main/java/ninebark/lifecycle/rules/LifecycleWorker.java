@@ -31,9 +31,9 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.ExecutedAction;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -23,9 +23,9 @@ import ninebark.metadata.Reencoding.Counts;
 import ninebark.metadata.Reencoding.Stage;
 import ninebark.metadata.Reply;
 import ninebark.metadata.snapshot.SnapshotNames;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

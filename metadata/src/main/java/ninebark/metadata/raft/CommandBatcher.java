@@ -29,8 +29,8 @@ import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.storagenode.ClientId;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairQueue;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
 

@@ -3,7 +3,7 @@ package ninebark.metadata.raft;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;

@@ -15,7 +15,7 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.protocol.GroupInfoReply;

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import ninebark.metadata.raft.MajorityPoll.Responses;
 import ninebark.metadata.raft.ReplicaService.Kind;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.server.RaftServer;
 
 /**

@@ -21,7 +21,7 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.rows.EntryFormat;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;

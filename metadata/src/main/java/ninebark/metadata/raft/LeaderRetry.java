@@ -5,7 +5,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryResponseFormat.Response;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Retries a query until its deadline, because the leader may change meanwhile. */
 final class LeaderRetry {

@@ -2,7 +2,7 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import ninebark.metadata.Partition;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** A data partition gave no result, usually because it has no leader. */
 public final class PartitionDownException extends IOException {

@@ -15,8 +15,8 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -13,7 +13,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Batches short queries of many callers into one message to the leader. While some are in flight,

@@ -38,7 +38,7 @@ import ninebark.metadata.raft.ReplicaRole.RootPartition;
 import ninebark.metadata.raft.ReplicaRole.Standalone;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.snapshot.IndexSnapshots;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
 

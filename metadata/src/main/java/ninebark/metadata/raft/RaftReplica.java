@@ -22,7 +22,7 @@ import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;

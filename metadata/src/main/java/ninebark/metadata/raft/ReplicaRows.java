@@ -48,7 +48,7 @@ import ninebark.metadata.state.OwnRows;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.metadata.state.StateHash;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 

@@ -31,10 +31,10 @@ import ninebark.metadata.recovery.RecoveryResult.Item;
 import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.WrongKeyException;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Replays the commands in the recovery records of shards against a restored index, oldest first.

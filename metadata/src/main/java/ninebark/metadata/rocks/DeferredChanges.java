@@ -11,7 +11,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.Rows;
 import ninebark.metadata.state.Draft;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Changes that wait in memory while the stored rows must stay as they are. Readers see them on top

@@ -2,7 +2,7 @@ package ninebark.metadata.rows;
 
 import java.io.IOException;
 import java.util.List;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 
 /** Rows of several families in one command, as {@link RecordCodec} writes them. */

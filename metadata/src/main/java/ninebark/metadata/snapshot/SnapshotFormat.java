@@ -3,7 +3,7 @@ package ninebark.metadata.snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import ninebark.erasure.checksum.Crc;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.RecordWriter;

@@ -20,6 +20,7 @@ import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.metadata.fixture.PortBlock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

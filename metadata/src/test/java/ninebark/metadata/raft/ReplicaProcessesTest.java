@@ -22,6 +22,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.fixture.PortBlock;
 import ninebark.metadata.message.QueryBatchFormat;
 import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;

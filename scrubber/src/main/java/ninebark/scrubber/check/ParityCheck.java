@@ -27,11 +27,11 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.repair.StripeShards;
 import ninebark.scrubber.scrub.ScrubControl;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

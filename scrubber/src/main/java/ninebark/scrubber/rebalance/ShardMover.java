@@ -22,7 +22,6 @@ import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.PlacementGroup.ShardMove;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
@@ -30,6 +29,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -14,7 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Set;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Operations on folders, and on small files in them. */
 public final class Folders {

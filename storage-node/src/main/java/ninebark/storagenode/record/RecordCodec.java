@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.DateTimeException;
 import java.util.List;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Encodes records as bytes, in a format derived from their declared types. The bytes contain no

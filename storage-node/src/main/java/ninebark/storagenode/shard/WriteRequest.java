@@ -13,9 +13,9 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskSuspectException;
 import ninebark.storagenode.DiskTimeoutException;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
 

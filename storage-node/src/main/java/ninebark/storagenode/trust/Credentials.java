@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.UUID;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.ReloadedFiles;
 
 /**

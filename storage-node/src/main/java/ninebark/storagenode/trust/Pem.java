@@ -14,7 +14,7 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.util.Base64;
 import java.util.List;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 
 /** Reads and writes certificates (X.509) and keys (PKCS#8, EC) as text (RFC 7468). */

@@ -5,9 +5,9 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskSuspectException;
 import ninebark.storagenode.DiskTimeoutException;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardMissingException;
+import ninebark.storagenode.failure.Failures;
 
 /** Converts a disk's exceptions to messages and back. */
 final class DiskErrors {

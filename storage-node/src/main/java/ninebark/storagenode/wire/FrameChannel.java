@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.DiskFile;
 
 /**

@@ -2,7 +2,7 @@ package ninebark.storagenode.wire;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
 import ninebark.storagenode.record.UnknownNameException;

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardAppend;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * One pending request.

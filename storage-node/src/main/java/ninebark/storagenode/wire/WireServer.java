@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trace.Tracer;
 import ninebark.storagenode.trust.ClusterSecurity;
 import ninebark.storagenode.trust.ProcessRole;

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.setup.config.HostPort;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.CertificateName;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.Credentials;

@@ -22,7 +22,7 @@ import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import tools.jackson.databind.json.JsonMapper;
 
 /**

@@ -10,7 +10,7 @@ import ninebark.erasure.durability.Redundancy;
 import ninebark.erasure.durability.RequestPath;
 import ninebark.erasure.durability.ShuffleSharding;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

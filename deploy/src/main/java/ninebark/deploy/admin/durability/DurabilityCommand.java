@@ -30,7 +30,7 @@ import ninebark.erasure.durability.RepairBudget;
 import ninebark.erasure.durability.RequestPath;
 import ninebark.erasure.durability.Waterfall;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

@@ -28,7 +28,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import tools.jackson.core.JacksonException;
 
 /**

@@ -13,7 +13,7 @@ import ninebark.deploy.setup.text.PastMoment;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.notification.EventReplay;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;

@@ -17,8 +17,8 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.failure.Failures;
 
 /** The admin endpoint {@code GET /explain/object?bucket=...&key=...[&version=...]}. */
 public final class ExplainEndpoints {

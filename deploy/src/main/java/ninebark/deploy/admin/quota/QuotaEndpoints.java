@@ -19,7 +19,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.metadata.quota.QuotaUse;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * The admin endpoints about quotas. Threads: safe.

@@ -16,7 +16,7 @@ import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.remote.replication.TargetStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;

@@ -26,7 +26,7 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import tools.jackson.core.JacksonException;
 
 /**

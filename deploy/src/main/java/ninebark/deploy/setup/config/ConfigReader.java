@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import ninebark.erasure.Scheme;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.ByteSize;
 import ninebark.storagenode.units.TimeSpan;
 import tools.jackson.databind.JsonNode;

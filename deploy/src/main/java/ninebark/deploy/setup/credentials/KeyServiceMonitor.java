@@ -7,10 +7,10 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Verifies regularly that the key service still decrypts the root key. The store works without the

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.zip.CRC32C;
 import ninebark.gateway.client.ClientKey;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 
 /**

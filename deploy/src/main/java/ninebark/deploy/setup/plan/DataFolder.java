@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PrivateFolder;
 import ninebark.storagenode.shard.LocalDisks;

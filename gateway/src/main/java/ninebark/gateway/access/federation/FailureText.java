@@ -1,6 +1,6 @@
 package ninebark.gateway.access.federation;
 
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /** Messages of failures for the log. They may quote a server, so their characters are limited. */
 final class FailureText {

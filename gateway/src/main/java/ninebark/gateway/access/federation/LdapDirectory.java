@@ -28,7 +28,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import ninebark.gateway.access.federation.LoginException.Reason;
 import ninebark.gateway.http.client.AddressRule;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

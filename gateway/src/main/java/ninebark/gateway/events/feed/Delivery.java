@@ -21,8 +21,8 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.storagenode.ClientId;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import ninebark.gateway.record.audit.AuditEvent.Decision;
 import ninebark.gateway.record.audit.AuditFiles.Counted;
 import ninebark.gateway.record.audit.AuditFormat.Head;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.FairShares;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -24,7 +24,7 @@ import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Copies what the new store lacks. A comparison may miss what clients change while it runs, so the

@@ -24,9 +24,9 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.services.minio.MinioApi;
-import ninebark.storagenode.Failures;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * Replicates changes of users, groups, roles, policies and encryption keys to the second sites that

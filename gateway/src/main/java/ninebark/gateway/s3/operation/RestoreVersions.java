@@ -49,7 +49,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing.Position;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * POST /bucket?restore-versions[&amp;prefix=P]: makes the versions that were current at a moment

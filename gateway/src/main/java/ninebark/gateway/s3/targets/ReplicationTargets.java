@@ -22,7 +22,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 
 /**
  * The targets of each bucket. Replication rules can name only these, because the server sends

@@ -34,7 +34,7 @@ import ninebark.gateway.record.audit.AuditEvent;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.record.audit.AuditedCall;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

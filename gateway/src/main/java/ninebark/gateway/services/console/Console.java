@@ -42,7 +42,7 @@ import ninebark.gateway.record.audit.AuditRules;
 import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.iam.IamApi;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -20,7 +20,7 @@ import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.minio.MinioArchive.Mapping;
 import ninebark.gateway.services.minio.MinioArchive.ServiceAccount;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
-import ninebark.storagenode.Failures;
+import ninebark.storagenode.failure.Failures;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;

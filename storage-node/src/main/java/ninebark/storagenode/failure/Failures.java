@@ -1,4 +1,4 @@
-package ninebark.storagenode;
+package ninebark.storagenode.failure;
 
 import java.io.EOFException;
 import java.io.InterruptedIOException;

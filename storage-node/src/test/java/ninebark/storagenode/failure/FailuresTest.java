@@ -1,6 +1,6 @@
-package ninebark.storagenode;
+package ninebark.storagenode.failure;
 
-import static ninebark.storagenode.Failures.describe;
+import static ninebark.storagenode.failure.Failures.describe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
