@@ -21,7 +21,6 @@ import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
@@ -57,18 +56,21 @@ class BucketReplicationTest {
     store = TestStore.start();
     http = SignedHttp.root(store);
     http.put(BUCKET, "");
-    var bucket = store.index.query(new Query.FindBucket(new BucketName("copied"))).orElseThrow();
+    arn = addTarget("other");
+  }
+
+  private String addTarget(String host) throws IOException {
     var other =
         new ReplicationTarget(
-            URI.create("http://other:9000"),
+            URI.create("http://" + host + ":9000"),
             "copied",
             "key",
             "secret",
             Bandwidth.UNLIMITED,
             new ReplicationTarget.Form.Replica(),
             false);
-    store.replicationTargets().add(bucket, other);
-    arn = other.arn();
+    store.replicationTargets().add(bucket("copied"), other);
+    return other.arn();
   }
 
   @AfterEach
@@ -106,6 +108,50 @@ class BucketReplicationTest {
     assertThat(http.delete(TARGET).status()).isEqualTo(200);
     assertThat(http.get(TARGET).outcome()).isEqualTo("404 ReplicationConfigurationNotFoundError");
     assertThat(http.head(BUCKET + "/in/key").header("x-amz-replication-status")).isEmpty();
+  }
+
+  @Test
+  void a_target_is_named_by_the_arn_of_its_bucket_and_the_document_stays_as_it_was_put() {
+    http.put(BUCKET + "?versioning", ENABLED);
+    var document = rules("arn:aws:s3:::copied", "\n  ");
+
+    assertThat(http.put(TARGET, document).outcome()).isEqualTo("200");
+    assertThat(http.put(BUCKET + "?replication-reset&arn=" + arn, "").status()).isEqualTo(200);
+
+    assertThat(http.get(TARGET).text()).isEqualTo(document);
+    assertThat(http.get(BUCKET + "?replication-metrics=2").text()).contains(arn);
+    http.put(BUCKET + "/in/key", "text");
+    assertThat(http.head(BUCKET + "/in/key").header("x-amz-replication-status"))
+        .isEqualTo("PENDING");
+  }
+
+  @Test
+  void the_name_of_several_targets_is_refused_unless_the_rules_use_one_of_them()
+      throws IOException {
+    http.put(BUCKET + "?versioning", ENABLED);
+    var third = addTarget("third");
+    var document = rules("arn:aws:s3:::copied", "");
+
+    var refused = http.put(TARGET, document);
+    assertThat(refused.outcome()).isEqualTo("400 InvalidArgument");
+    assertThat(refused.text()).contains("ambiguous: 2 targets");
+
+    http.put(TARGET, rules(third, ""));
+    assertThat(http.put(TARGET, document).outcome()).isEqualTo("200");
+    assertThat(http.get(BUCKET + "?replication-metrics=2").text())
+        .contains(third)
+        .doesNotContain(arn);
+  }
+
+  @Test
+  void a_client_names_neither_a_target_of_another_bucket_nor_one_before_the_document() {
+    http.put("/own", "");
+    http.put("/own?versioning", ENABLED);
+    var document = rules("arn:aws:s3:::copied", "");
+
+    assertThat(http.put("/own?replication", document).outcome()).isEqualTo("400 InvalidArgument");
+    assertThat(http.put("/own?replication", arn + "\n" + document).outcome())
+        .isEqualTo("400 MalformedXML");
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.xml.XmlElement;
@@ -28,7 +29,7 @@ import ninebark.metadata.Tag;
  */
 public record ReplicationDocument(List<Rule> rules) {
   public static final DocumentKind<ReplicationDocument> KIND =
-      new DocumentKind<>(DocumentName.REPLICATION, text -> parse(DocumentKind.read(text)));
+      new DocumentKind<>(DocumentName.REPLICATION, text -> StoredReplication.of(text).document());
 
   private static final int MAX_RULES = 1_000;
 
@@ -106,7 +107,7 @@ public record ReplicationDocument(List<Rule> rules) {
    * @param copiesExisting true to copy objects from before the rule
    * @param copiesChangesOfReplicas true to copy changes of tags and locks of objects that another
    *     store has copied to here
-   * @param destination ARN
+   * @param destination ARN of the target
    * @param storageClass of the copies; empty for that of the object
    */
   public record Rule(
@@ -146,7 +147,10 @@ public record ReplicationDocument(List<Rule> rules) {
     return rules.stream().map(Rule::destination).collect(Collectors.toUnmodifiableSet());
   }
 
-  private static ReplicationDocument parse(XmlElement root) {
+  /**
+   * @param targets returns the ARN of the target that a destination means
+   */
+  static ReplicationDocument parse(XmlElement root, UnaryOperator<String> targets) {
     root.expect("ReplicationConfiguration");
     for (var rule : root.all("Rule")) {
       refuseUnsupported(rule);
@@ -157,7 +161,7 @@ public record ReplicationDocument(List<Rule> rules) {
     var rules = new ArrayList<Rule>();
     var priorities = new HashSet<String>();
     for (var element : root.all("Rule")) {
-      var rule = rule(element);
+      var rule = rule(element, targets);
       if (isOfFirstVersion(element)) {
         refuseOverlap(rule, rules);
       } else if (!priorities.add(rule.priority() + " " + rule.destination())) {
@@ -201,7 +205,7 @@ public record ReplicationDocument(List<Rule> rules) {
     }
   }
 
-  private static Rule rule(XmlElement rule) {
+  private static Rule rule(XmlElement rule, UnaryOperator<String> targets) {
     var destination = rule.child("Destination").orElseThrow();
     var filter = rule.child("Filter");
     var tags = new ArrayList<Tag>();
@@ -232,7 +236,7 @@ public record ReplicationDocument(List<Rule> rules) {
         rule.child("SourceSelectionCriteria")
             .filter(criteria -> isEnabled(criteria, "ReplicaModifications"))
             .isPresent(),
-        destination.required("Bucket"),
+        targets.apply(destination.required("Bucket")),
         destination.optional("StorageClass").filter(name -> !name.isEmpty()));
   }
 

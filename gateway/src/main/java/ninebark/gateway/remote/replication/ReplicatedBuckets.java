@@ -19,6 +19,7 @@ import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.document.StoredReplication;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.s3.targets.ReplicationTargets;
@@ -205,7 +206,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       throws IOException, InterruptedException {
     boolean isSoon = true;
     var active = new HashMap<String, XmlElement>();
-    rules(bucket, _ -> true).forEach(rule -> active.put(destination(rule), rule));
+    rules(bucket, _ -> true).forEach(rule -> active.put(rule.target(), rule.element()));
     for (var target : targets.of(bucket.id())) {
       var rule = Optional.ofNullable(active.get(target.arn()));
       if (rule.isPresent()) {
@@ -267,7 +268,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       throws IOException {
     var others = rules(bucket, rule -> !rule.equals(target.arn()));
     for (var other : targets.of(bucket.id())) {
-      if (others.stream().anyMatch(rule -> destination(rule).equals(other.arn()))
+      if (others.stream().anyMatch(rule -> rule.target().equals(other.arn()))
           && other.form().getClass().equals(target.form().getClass())) {
         throw new IOException(
             "it is replicated to %s already; if that has moved, end it with 'ninebark replicate stop --buckets %s --to %s'"
@@ -288,7 +289,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     if (bucket.versioning() != Versioning.ENABLED) {
       change(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
     }
-    others.add(rule(target));
+    others.add(new Rule(rule(target), target.arn()));
     set(bucket, others, Set.of(target.arn()));
     identities.add(target);
     return started;
@@ -323,17 +324,23 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Returns the rules whose destinations the condition selects. */
-  private List<XmlElement> rules(Bucket bucket, Predicate<String> isSelected) throws IOException {
-    var rules = new ArrayList<XmlElement>();
-    index
-        .query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION))
-        .map(text -> XmlReader.read(text.getBytes(StandardCharsets.UTF_8)).all("Rule"))
-        .orElse(List.of())
-        .stream()
-        .filter(rule -> isSelected.test(destination(rule)))
-        .forEach(rules::add);
-    return rules;
+  /**
+   * A rule as it was written.
+   *
+   * @param target ARN of the target that its destination means
+   */
+  private record Rule(XmlElement element, String target) {}
+
+  /** Returns the rules whose targets the condition selects. */
+  private List<Rule> rules(Bucket bucket, Predicate<String> isSelected) throws IOException {
+    return index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION)).stream()
+        .map(StoredReplication::of)
+        .flatMap(
+            stored ->
+                stored.elements().stream()
+                    .map(rule -> new Rule(rule, stored.target(destination(rule)))))
+        .filter(rule -> isSelected.test(rule.target()))
+        .collect(Collectors.toCollection(ArrayList::new));
   }
 
   private static String destination(XmlElement rule) {
@@ -345,18 +352,22 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
    *
    * @param complete the destinations that also get what exists already
    */
-  private void set(Bucket bucket, List<XmlElement> rules, Set<String> complete) throws IOException {
+  private void set(Bucket bucket, List<Rule> rules, Set<String> complete) throws IOException {
     if (rules.isEmpty()) {
       change(new Command.SetReplication(bucket.id(), "", Set.of(), Set.of()));
       return;
     }
     var document = XmlWriter.document("ReplicationConfiguration", 1024).text("Role", "");
-    rules.forEach(document::element);
-    var text =
-        new String(document.close("ReplicationConfiguration").bytes(), StandardCharsets.UTF_8);
-    var all =
-        rules.stream().map(ReplicatedBuckets::destination).collect(Collectors.toUnmodifiableSet());
-    change(new Command.SetReplication(bucket.id(), text, all, complete));
+    rules.forEach(rule -> document.element(rule.element()));
+    var named =
+        rules.stream()
+            .filter(rule -> !rule.target().equals(destination(rule.element())))
+            .map(Rule::target)
+            .distinct()
+            .toList();
+    var stored = new StoredReplication(named, document.close("ReplicationConfiguration").string());
+    var all = rules.stream().map(Rule::target).collect(Collectors.toUnmodifiableSet());
+    change(new Command.SetReplication(bucket.id(), stored.text(), all, complete));
   }
 
   /**

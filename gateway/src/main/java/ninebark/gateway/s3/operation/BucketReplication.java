@@ -2,27 +2,41 @@ package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
+import ninebark.gateway.protocol.document.StoredReplication;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
+import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.Command;
 import ninebark.metadata.Versioning;
 
-/** PUT and DELETE /bucket?replication. */
+/** GET, PUT and DELETE /bucket?replication. */
 record BucketReplication(Backend backend) {
+  S3Response get(S3Request request) throws IOException {
+    var text =
+        new BucketSettings(backend)
+            .text(
+                request,
+                ReplicationDocument.KIND.name(),
+                S3Error.REPLICATION_CONFIGURATION_NOT_FOUND);
+    return BucketSettings.response(
+        StoredReplication.of(text).xml(), BucketSettings.XML, Headers.EMPTY);
+  }
+
   S3Response put(S3Request request) throws IOException {
-    var text = RequestDocument.text(request, backend);
-    var document = ReplicationDocument.KIND.parser().apply(text);
-    var rules = document.rules();
+    var xml = RequestDocument.text(request, backend);
+    var written = new StoredReplication(List.of(), xml).document();
     // Not in the parser, which also reads stored documents.
     var ids = new HashSet<String>();
-    for (var rule : rules) {
+    for (var rule : written.rules()) {
       if (!rule.id().isEmpty() && !ids.add(rule.id())) {
         throw S3Error.invalidArgument("Rule Id must be unique", "RuleId", rule.id());
       }
@@ -31,30 +45,56 @@ record BucketReplication(Backend backend) {
       throw S3Error.INVALID_REQUEST.because(
           "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
     }
-    var destinations = document.destinations();
-    for (var arn : destinations) {
-      if (backend.replicationTargets().find(request.bucket().id(), arn).isEmpty()) {
-        throw S3Error.INVALID_ARGUMENT
-            .because(
-                "The destination bucket is unknown. An administrator adds it with 'mc replicate"
-                    + " add' or 'mc admin bucket remote add', which prints its ARN.")
-            .with("ArgumentName", "Bucket")
-            .with("ArgumentValue", arn);
-      }
-    }
     var before =
         backend
             .documents()
             .find(request.bucket(), ReplicationDocument.KIND)
-            .map(old -> Set.copyOf(old.rules()))
-            .orElse(Set.of());
+            .orElse(new ReplicationDocument(List.of()));
+    var added =
+        backend.replicationTargets().of(request.bucket().id()).stream()
+            .map(ReplicationTarget::arn)
+            .toList();
+    var named =
+        written.destinations().stream()
+            .filter(destination -> !added.contains(destination))
+            .map(destination -> target(destination, added, before.destinations()))
+            .sorted()
+            .toList();
+    var stored = new StoredReplication(named, xml);
+    var document = stored.document();
+    var old = Set.copyOf(before.rules());
     var complete =
-        rules.stream()
-            .filter(rule -> rule.isEnabled() && rule.copiesExisting() && !before.contains(rule))
+        document.rules().stream()
+            .filter(rule -> rule.isEnabled() && rule.copiesExisting() && !old.contains(rule))
             .map(Rule::destination)
             .collect(Collectors.toSet());
-    change(request, text, destinations, complete);
+    change(request, stored.text(), document.destinations(), complete);
     return S3Response.ok();
+  }
+
+  /**
+   * Returns the ARN of the target that a destination names by its bucket.
+   *
+   * @param added the targets that an administrator has added to the bucket
+   * @param used those that the current rules use. They are preferred, because a target stays when
+   *     its replication ends
+   */
+  private static String target(String destination, List<String> added, Set<String> used) {
+    var current = StoredReplication.namedByBucket(destination, used);
+    var found = current.isEmpty() ? StoredReplication.namedByBucket(destination, added) : current;
+    if (found.size() == 1) {
+      return found.getFirst();
+    }
+    throw S3Error.invalidArgument(
+        found.isEmpty()
+            ? "The destination bucket is unknown. An administrator adds it as a target of this"
+                + " bucket, with 'ninebark replicate start' or 'mc replicate add'."
+            : ("The destination bucket is ambiguous: %d targets of this bucket have its name. Name"
+                    + " one by its ARN, which 'mc replicate ls' prints, or let an administrator end"
+                    + " the replication to the others.")
+                .formatted(found.size()),
+        "Bucket",
+        destination);
   }
 
   S3Response delete(S3Request request) throws IOException {

@@ -13,7 +13,6 @@ import ninebark.gateway.protocol.document.InventoryDocument;
 import ninebark.gateway.protocol.document.LifecycleDocument;
 import ninebark.gateway.protocol.document.ObjectOwnership;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
-import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.document.TieringDocument;
 import ninebark.gateway.protocol.document.WebsiteDocument;
@@ -164,8 +163,7 @@ public final class Operations {
           case PUT_BUCKET_INVENTORY_CONFIGURATION -> inventories::put;
           case DELETE_BUCKET_INVENTORY_CONFIGURATION -> inventories::delete;
           case LIST_BUCKET_INVENTORY_CONFIGURATIONS -> inventories::page;
-          case GET_BUCKET_REPLICATION ->
-              settings.get(ReplicationDocument.KIND, S3Error.REPLICATION_CONFIGURATION_NOT_FOUND);
+          case GET_BUCKET_REPLICATION -> new BucketReplication(backend)::get;
           case PUT_BUCKET_REPLICATION -> new BucketReplication(backend)::put;
           case DELETE_BUCKET_REPLICATION -> new BucketReplication(backend)::delete;
           case GET_BUCKET_REPLICATION_METRICS -> new ReplicationState(backend)::metrics;
