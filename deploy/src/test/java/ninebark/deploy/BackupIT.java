@@ -172,7 +172,7 @@ class BackupIT {
     var restore = List.of("--from", backup().toString(), "--key", rootKey, "--data", data);
     assertThat(CommandOutput.withExitCode(new RestoreCommand(MINIO), restore))
         .startsWith("0 ")
-        .contains("bucket photos: 7 versions restored");
+        .containsSubsequence("This turns on versioning", "bucket photos: 7 versions restored");
     try (var s3 = first.client();
         var app = first.otherClient();
         var anna = first.client(key.group(1), key.group(2))) {

@@ -183,7 +183,7 @@ class MigrateCommandTest {
                 .contentMD5("1B2M2Y8AsgTpgAmY7PhCfg=="),
         RequestBody.empty());
 
-    assertThat(migrate()).startsWith("0 ").contains("has everything");
+    assertThat(migrate()).startsWith("0 This turns on versioning in").contains("has everything");
 
     assertThat(versions(after)).hasSize(20).isEqualTo(versions(before));
     assertThat(migrate("verify", "--metadata")).startsWith("0 ").contains("both stores are equal");

@@ -139,6 +139,19 @@ class ReplicationTest {
   }
 
   @Test
+  void the_start_says_first_which_buckets_get_versioning_and_what_that_costs() {
+    source.createBucket(r -> r.bucket(BUCKET));
+    source.createBucket(r -> r.bucket("locked").objectLockEnabledForBucket(true));
+    var to = toSecond.address().toString();
+
+    assertThat(replicate(first, "start", "--to", to))
+        .startsWith("0 This turns on versioning in 1 bucket: photos.")
+        .containsSubsequence(
+            "keep their space", "at the second site", "created later", "is being replicated");
+    assertThat(replicate(first, "start", "--to", to)).doesNotContain("This turns on");
+  }
+
+  @Test
   void both_stores_are_equal_after_writes_to_both_and_a_cut_connection() throws Exception {
     source.createBucket(r -> r.bucket(BUCKET));
     put(source, "before versioning", "old");

@@ -346,6 +346,12 @@ public class BenchS3 implements Callable<Integer> {
         bucket.requireUnusedPrefix(workload == Workload.VERSIONED);
       }
       if (workload == Workload.VERSIONED) {
+        if (!bucket.isCreated()) {
+          System.err.println(
+              ("ninebark bench: this turns on versioning in the bucket %s, and leaves it on."
+                      + " Deleted and overwritten objects then keep their space.")
+                  .formatted(bucketName));
+        }
         bucket.enableVersioning();
       }
       var runs = new ArrayList<LoadRun.Ended>();

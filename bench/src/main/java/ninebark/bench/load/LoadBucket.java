@@ -54,6 +54,11 @@ final class LoadBucket {
     created = true;
   }
 
+  /** Returns true if the run has created the bucket. */
+  boolean isCreated() {
+    return created;
+  }
+
   void enableVersioning() throws SetUpException, InterruptedException {
     var xml =
         "<VersioningConfiguration xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"

@@ -3,6 +3,7 @@ package ninebark.deploy.admin.replicate;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -11,8 +12,10 @@ import ninebark.deploy.admin.buckets.BucketPatterns;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.admin.client.CommandRefusedException;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.StoreAddress;
+import ninebark.gateway.remote.copy.VersioningNotice;
 import ninebark.gateway.remote.replication.TargetStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
@@ -90,6 +93,11 @@ public final class ReplicateCommand extends CommandGroup {
                   "The most bytes to send per second, such as 50MB, or 50MB@8-18 between 8 and 18"
                       + " o'clock (default: no limit).")
           Optional<String> limit,
+      @Option(
+              names = "--yes",
+              description =
+                  "Turn on versioning without a question. Without a terminal, there is none.")
+          boolean isConfirmed,
       @Mixin BucketPatterns buckets,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
@@ -110,9 +118,26 @@ public final class ReplicateCommand extends CommandGroup {
                 isEncrypted,
                 limit.isPresent() ? bandwidth(limit.get()) : Bandwidth.UNLIMITED,
                 buckets.areAll()));
+    var sources =
+        server.fetch(admin -> admin.query(ReplicateEndpoints.SETUP, Map.of()), SetupView.class);
+    var selected = select(buckets, sources.buckets().stream().map(SetupView.Source::name).toList());
+    var unversioned =
+        buckets.select(
+            sources.buckets().stream()
+                .filter(source -> !source.hasVersioning())
+                .map(SetupView.Source::name)
+                .toList());
+    versioningNotice(unversioned, address, buckets).forEach(this::report);
+    if (!unversioned.isEmpty()
+        && !isConfirmed
+        && Terminal.isPresent()
+        && !Terminal.confirms("Turn on versioning, and start?")) {
+      report("ninebark: nothing was changed");
+      return ExitCode.SOFTWARE;
+    }
     var differences = new LinkedHashSet<String>();
     boolean isComplete = true;
-    for (var bucket : select(buckets, state(server))) {
+    for (var bucket : selected) {
       try {
         var started =
             server.fetch(
@@ -140,6 +165,22 @@ public final class ReplicateCommand extends CommandGroup {
     return ExitCode.OK;
   }
 
+  /** Returns the lines about all buckets that get versioning: here, there and later. */
+  private static List<String> versioningNotice(
+      List<String> unversioned, StoreAddress to, BucketPatterns buckets) {
+    var lines = new ArrayList<>(VersioningNotice.of(unversioned));
+    if (!to.hasBucket()) {
+      lines.add("The replicated buckets get versioning at the second site.");
+    }
+    if (buckets.areAll()) {
+      lines.add("Buckets that are created later get versioning when their replication starts.");
+    }
+    if (unversioned.isEmpty() && !lines.isEmpty()) {
+      lines.add(VersioningNotice.SPACE);
+    }
+    return lines;
+  }
+
   private Bandwidth bandwidth(String text) {
     try {
       return Bandwidth.parse(text);
@@ -153,9 +194,7 @@ public final class ReplicateCommand extends CommandGroup {
     return server.fetch(to -> to.query(ReplicateEndpoints.STATE, Map.of()), ReplicationView.class);
   }
 
-  private static List<String> select(BucketPatterns patterns, ReplicationView view)
-      throws IOException {
-    var all = view.buckets().stream().map(ReplicationView.Row::bucket).distinct().toList();
+  private static List<String> select(BucketPatterns patterns, List<String> all) throws IOException {
     var selected = patterns.select(all);
     if (selected.isEmpty()) {
       throw new IOException("found no bucket that matches " + patterns);
@@ -179,7 +218,8 @@ public final class ReplicateCommand extends CommandGroup {
       print(copied.text());
       return ExitCode.OK;
     }
-    for (var bucket : select(buckets, copied)) {
+    var names = copied.buckets().stream().map(ReplicationView.Row::bucket).distinct().toList();
+    for (var bucket : select(buckets, names)) {
       var _ =
           server.send(
               admin ->

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.events.feed.ConsumerState;
 import ninebark.gateway.http.error.S3Exception;
@@ -25,6 +26,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.failure.Failures;
 import tools.jackson.core.JacksonException;
@@ -34,6 +36,7 @@ import tools.jackson.core.JacksonException;
  *
  * <ul>
  *   <li>{@code GET /replication}: all buckets, with the state of their replication
+ *   <li>{@code GET /replication/setup}: all buckets, with their versioning and targets
  *   <li>{@code POST /replication/start?bucket=}: replicates a bucket to the {@link TargetStore} in
  *       the request body
  *   <li>{@code POST /replication/stop?bucket=}: ends that
@@ -45,6 +48,7 @@ import tools.jackson.core.JacksonException;
 public record ReplicateEndpoints(
     Index index, ReplicatedBuckets buckets, IdentityReplication identities, InstantSource clock) {
   static final String STATE = "/replication";
+  static final String SETUP = "/replication/setup";
   static final String START = "/replication/start";
   static final String STOP = "/replication/stop";
   static final String BUCKET = "bucket";
@@ -56,6 +60,8 @@ public record ReplicateEndpoints(
     return Map.of(
         STATE,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(state())),
+        SETUP,
+        AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(setup())),
         START,
         // The target gets all secret keys.
         AdminEndpoint.post(AdminAction.EXPORT_IDENTITIES, this::start),
@@ -66,17 +72,9 @@ public record ReplicateEndpoints(
   private ReplicationView state() throws IOException {
     var rows = new ArrayList<ReplicationView.Row>();
     var state = ReplicationReports.read(index);
-    var from = new BucketId(0);
-    List<Bucket> page;
-    do {
-      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
-      for (var bucket : page) {
-        from = new BucketId(bucket.id().value() + 1);
-        if (!bucket.name().equals(SnapshotNames.BUCKET)) {
-          rows.addAll(rows(bucket, state));
-        }
-      }
-    } while (page.size() == BUCKETS_PAGE);
+    for (var bucket : allBuckets()) {
+      rows.addAll(rows(bucket, state));
+    }
     return new ReplicationView(
         rows, userRows(state.users()), Arrivals.read(index, clock.instant()), List.of(), List.of());
   }
@@ -130,6 +128,30 @@ public record ReplicateEndpoints(
         .toList();
   }
 
+  private SetupView setup() throws IOException {
+    var sources = new ArrayList<SetupView.Source>();
+    for (var bucket : allBuckets()) {
+      sources.add(
+          new SetupView.Source(
+              bucket.name().value(),
+              bucket.versioning() == Versioning.ENABLED,
+              buckets.targetsOf(bucket).stream().map(SetupView.Target::of).toList()));
+    }
+    return new SetupView(sources);
+  }
+
+  private List<Bucket> allBuckets() throws IOException {
+    var all = new ArrayList<Bucket>();
+    List<Bucket> page;
+    do {
+      var from = new BucketId(all.isEmpty() ? 0 : all.getLast().id().value() + 1);
+      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
+      all.addAll(page);
+    } while (page.size() == BUCKETS_PAGE);
+    all.removeIf(bucket -> bucket.name().equals(SnapshotNames.BUCKET));
+    return all;
+  }
+
   private Response start(Request request) throws IOException {
     TargetStore other;
     try {
@@ -143,6 +165,8 @@ public record ReplicateEndpoints(
       return Response.error(404, "there is no such bucket");
     }
     try {
+      // The command has checked the address, but the console has not.
+      var _ = StoreAddress.endpoint("address", other.address().endpoint());
       var started = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
       return Response.json(
           new ReplicationView(

@@ -24,6 +24,7 @@ import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.remote.backup.BackupFolder;
 import ninebark.gateway.remote.backup.BackupRestore;
 import ninebark.gateway.remote.copy.Omission;
+import ninebark.gateway.remote.copy.VersioningNotice;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.ExitCode;
@@ -103,6 +104,7 @@ final class BackupOptions {
       throws IOException, InterruptedException {
     var omissions = new ArrayList<Omission>();
     boolean isComplete = true;
+    VersioningNotice.of(backup.withoutVersioning(buckets)).forEach(report);
     for (var name : buckets) {
       omissions.addAll(backup.create(name));
     }

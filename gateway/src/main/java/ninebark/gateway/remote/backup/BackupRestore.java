@@ -85,6 +85,18 @@ public record BackupRestore(BackupFolder from, S3Client to) {
     return true;
   }
 
+  /** Returns those of the buckets in which {@link #create} turns on versioning. */
+  public List<String> withoutVersioning(List<String> names)
+      throws IOException, InterruptedException {
+    var found = new ArrayList<String>();
+    for (var name : names) {
+      if (!BucketCopier.isVersioningEnabled(ownerOf(describe(name)), name)) {
+        found.add(name);
+      }
+    }
+    return found;
+  }
+
   /** Creates a bucket, unless the store has it, and gives it the settings that it lacks. */
   public List<Omission> create(String name) throws IOException, InterruptedException {
     var bucket = describe(name);

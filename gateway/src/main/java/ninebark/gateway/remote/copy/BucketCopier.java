@@ -78,6 +78,14 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
         .isEmpty();
   }
 
+  /** Returns true if a bucket exists, and has versioning that is not suspended. */
+  public static boolean isVersioningEnabled(S3Client store, String bucket)
+      throws IOException, InterruptedException {
+    return BucketSetting.VERSIONING
+        .meaning(read(store, bucket, BucketSetting.VERSIONING))
+        .equals("Enabled");
+  }
+
   public static void enableVersioning(S3Client store, String bucket)
       throws IOException, InterruptedException {
     var versioning =

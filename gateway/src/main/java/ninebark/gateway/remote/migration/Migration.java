@@ -23,6 +23,7 @@ import ninebark.gateway.remote.copy.Omission;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
+import ninebark.gateway.remote.copy.VersioningNotice;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
 import ninebark.storagenode.failure.Failures;
 
@@ -71,7 +72,8 @@ public final class Migration {
    * applications have deleted.
    *
    * @param isNamed tests whether the user named a bucket, and not only a pattern
-   * @param report receives a sentence about buckets whose migration is finished
+   * @param report receives sentences about buckets that get versioning, or whose migration is
+   *     finished
    */
   public void copyBuckets(List<String> names, Predicate<String> isNamed, Consumer<String> report)
       throws IOException, InterruptedException {
@@ -80,13 +82,23 @@ public final class Migration {
       states.put(name, BucketCopier.migration(to, name));
     }
     boolean hasFinished = states.containsValue(MigrationHeader.FINISHED);
+    Predicate<String> isCreated = name -> !hasFinished || isNamed.test(name);
+    var versioned = new ArrayList<String>();
+    for (var name : names) {
+      if (states.get(name).equals(BucketCopier.MISSING)
+          && isCreated.test(name)
+          && BucketCopier.isVersioningEnabled(from, name)) {
+        versioned.add(name);
+      }
+    }
+    VersioningNotice.of(versioned).forEach(report);
     var finished = new ArrayList<String>();
     for (var bucket : states.entrySet()) {
       var name = bucket.getKey();
       switch (bucket.getValue()) {
         case MigrationHeader.COPYING, MigrationHeader.READ_THROUGH -> copySettings(bucket);
         case BucketCopier.MISSING -> {
-          if (hasFinished && !isNamed.test(name)) {
+          if (!isCreated.test(name)) {
             omit(
                 name,
                 "it is missing, although others are finished, so it may have been deleted",

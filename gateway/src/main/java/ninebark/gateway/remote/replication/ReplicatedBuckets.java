@@ -256,6 +256,11 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     return hasSucceeded;
   }
 
+  /** Returns the targets of a bucket; none if it is not replicated. */
+  public List<ReplicationTarget> targetsOf(Bucket bucket) throws IOException {
+    return bucket.isReplicated() ? targets.of(bucket.id()) : List.of();
+  }
+
   /** Replicates a bucket, with what it contains already. */
   public Started start(Bucket bucket, ReplicationTarget target) throws IOException {
     return start(bucket, target, true);
