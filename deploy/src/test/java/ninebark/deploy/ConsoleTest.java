@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Event;
+import software.amazon.awssdk.services.s3.model.FilterRule;
 import software.amazon.awssdk.services.s3.model.QueueConfiguration;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import tools.jackson.databind.JsonNode;
@@ -272,12 +273,16 @@ class ConsoleTest {
             """);
     assertThat(seen.stringValue())
         .contains("reader", "Download")
-        .doesNotContain("Overview", "Cluster", "Delete");
+        .doesNotContain("Overview", "Replication", "Cluster", "Delete");
     page.run(
         """
         location.hash = '#/buckets/reports?tab=settings';
         await find('pre', 'AES256');
         if (document.querySelector('main button, main .failure')) throw new Error(document.body.innerText);
+        for (const [method, path] of [['GET', ''], ['GET', '/setup'], ['POST', '/start'], ['POST', '/stop']]) {
+          const {status} = await fetch('/console/ninebark/replication' + path, {method, headers: {'x-ninebark-console': '1'}});
+          if (status !== 403) throw new Error(`${path}: ${status}`);
+        }
         """);
   }
 
@@ -303,9 +308,9 @@ class ConsoleTest {
         Duration.ofMinutes(1), () -> store.pages().page("/events").body().contains("refused"));
     page.run(
         """
-        location.hash = '#/buckets/uploads?tab=settings';
+        location.hash = '#/buckets/uploads?tab=events';
         await find('td', 'fails: connection refused');
-        await find('pre', 's3:ObjectCreated:*');
+        await find('li', 'an object is created');
         """);
     assertThat(faults()).isEmpty();
     try (var s3 = store.client()) {
@@ -443,7 +448,7 @@ class ConsoleTest {
       s3.putObject(r -> r.bucket("traces").key("old/1"), RequestBody.fromString("1"));
       page.run(
           """
-          location.hash = '#/lifecycle/traces';
+          location.hash = '#/buckets/traces?tab=lifecycle';
           await click('button', 'New rule');
           await type('dialog input[maxlength]', 'expire');
           await type('dialog input[placeholder="all keys"]', 'old/');
@@ -462,6 +467,167 @@ class ConsoleTest {
       var rule = s3.getBucketLifecycleConfiguration(r -> r.bucket("traces")).rules().getFirst();
       assertThat(rule.filter().prefix()).isEqualTo("old/");
       assertThat(rule.expiration().days()).isEqualTo(3);
+    }
+  }
+
+  /** Sets a document of a bucket as another client would. */
+  private static void putSetting(String bucket, String name, String xml) throws Exception {
+    page.run(
+        """
+        const {putDocument} = await import(document.querySelector('script[type=module]').src.replace('app.js', 'api.js'));
+        await putDocument('%s', '', {%s: ''}, `%s`, {headers: {'x-amz-skip-destination-validation': 'true'}});
+        """
+            .formatted(bucket, name, xml));
+  }
+
+  @Test
+  void lifecycle_rules_that_the_form_cannot_show_survive_each_change() throws Exception {
+    try (var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("odd-rules"));
+      putSetting(
+          "odd-rules",
+          "lifecycle",
+          """
+          <LifecycleConfiguration>
+          <Rule><ID>odd</ID><Status>Enabled</Status><Expiration><Days>9</Days></Expiration><Filter><And>
+            <Prefix>&lt;b>&#13;</Prefix><Tag><Key>a=b</Key><Value> </Value></Tag></And></Filter></Rule>
+          <Rule><ID>newest</ID><Status>Enabled</Status><Prefix/><NoncurrentVersionExpiration>
+            <NewerNoncurrentVersions>3</NewerNoncurrentVersions></NoncurrentVersionExpiration></Rule>
+          </LifecycleConfiguration>
+          """);
+      var before = s3.getBucketLifecycleConfiguration(r -> r.bucket("odd-rules")).rules();
+      page.run(
+          """
+          location.hash = '#/buckets/odd-rules?tab=lifecycle';
+          await click('button', 'Edit as XML');
+          await click('dialog button', 'Preview');
+          await until(() => !document.querySelector('dialog'));
+          await click('.rules button', 'Disable');
+          await find('.rules .state', 'disabled');
+          await click('.rules section:last-child button', 'Edit');
+          await find('dialog legend', 'Old versions');
+          await click('dialog button', 'Preview');
+          await until(() => !document.querySelector('dialog'));
+          await click('button', 'Save rules');
+          await until(() => !document.querySelector('.notice'));
+          """);
+      var after = s3.getBucketLifecycleConfiguration(r -> r.bucket("odd-rules")).rules();
+      assertThat(after.getFirst())
+          .isEqualTo(before.getFirst().toBuilder().status("Disabled").build());
+      assertThat(after.getLast().noncurrentVersionExpiration())
+          .isEqualTo(before.getLast().noncurrentVersionExpiration());
+
+      s3.deleteBucketLifecycle(r -> r.bucket("odd-rules"));
+      page.run(
+          """
+          await click('.rules button', 'Delete');
+          await click('button', 'Save rules');
+          await find('.failure', 'changed elsewhere');
+          """);
+    }
+  }
+
+  @Test
+  void the_form_for_events_adds_and_changes_a_rule_and_leaves_the_others() throws Exception {
+    assertThat(Main.run("events", "add", "form", "http://127.0.0.1:1", "--admin", store.admin()))
+        .isZero();
+    try (var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("pictures"));
+      var rule =
+          """
+          <QueueConfiguration><Id>%s</Id><Queue>arn:minio:sqs::form:webhook</Queue>
+          <Event>s3:ObjectCreated:Copy</Event><Filter><S3Key><FilterRule><Name>Prefix</Name>
+          <Value>%1$s&lt;b>&#13;</Value></FilterRule></S3Key></Filter></QueueConfiguration>
+          """;
+      putSetting(
+          "pictures",
+          "notification",
+          "<NotificationConfiguration>%s%s</NotificationConfiguration>"
+              .formatted(rule.formatted("changed"), rule.formatted("other")));
+      var before =
+          s3.getBucketNotificationConfiguration(r -> r.bucket("pictures")).queueConfigurations();
+      page.run(
+          """
+          location.hash = '#/buckets/pictures?tab=events';
+          await click('.rules button', 'Edit');
+          await type('dialog input[name=suffix]', '.jpg');
+          await click('dialog label', 'its tags change');
+          """);
+      assertThat(faults()).isEmpty();
+      page.run(
+          """
+          await click('dialog button', 'Save rule');
+          await find('.toast', 'Saved');
+          await click('button', 'New rule');
+          await type('dialog input[name=name]', 'new');
+          await type('dialog select', 'arn:minio:sqs::form:webhook');
+          await type('dialog input[name=prefix]', 'in/');
+          await find('dialog small', 'tested first');
+          await click('dialog button', 'Save rule');
+          await find('.rules h2', 'new');
+          """);
+      var after =
+          s3.getBucketNotificationConfiguration(r -> r.bucket("pictures")).queueConfigurations();
+      assertThat(after).map(QueueConfiguration::id).containsExactly("changed", "other", "new");
+      assertThat(after.getFirst().eventsAsStrings())
+          .containsExactly("s3:ObjectCreated:Copy", "s3:ObjectTagging:*");
+      assertThat(after.getFirst().filter().key().filterRules())
+          .map(FilterRule::value)
+          .containsExactly("changed<b>\r", ".jpg");
+      assertThat(after.get(1)).isEqualTo(before.get(1));
+    }
+  }
+
+  @Test
+  void a_second_site_is_set_up_watched_and_stopped() throws Exception {
+    try (var first = TestStore.start(folder.resolve("first"), "");
+        var second = TestStore.start(folder.resolve("second"), "");
+        var link = new NetworkLink(second.endpoint());
+        var here = first.client();
+        var there = second.client()) {
+      here.createBucket(r -> r.bucket("photos"));
+      here.putObject(r -> r.bucket("photos").key("cat"), RequestBody.fromString("cat"));
+      page.logIn(
+          URI.create("http://" + first.admin()), StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
+      page.run(
+          """
+          location.hash = '#/replication';
+          await click('button', 'Set up a second site');
+          await find('dialog .notice', 'turns on versioning in 1 bucket: photos');
+          await type('dialog input[name=address]', '%s');
+          await type('dialog input[name=accessKey]', '%s');
+          await type('dialog input[name=secretKey]', 'wrong-secret');
+          await click('dialog button', 'and start');
+          if ((await find('dialog .failure')).textContent.includes('wrong-secret')) throw new Error('shows the secret');
+          """
+              .formatted(link.address(), StoreProcess.ACCESS_KEY));
+      assertThat(faults()).isEmpty();
+      var shown =
+          page.run(
+              """
+              await type('dialog input[name=secretKey]', '%s');
+              await click('dialog button', 'and start');
+              await find('dialog li', 'photos is being replicated');
+              await click('dialog button', 'Done');
+              await find('h2', '%s');
+              await find('td', 'users and rights');
+              await find('tr:has(a) .state.ok');
+              return document.body.innerHTML + await (await fetch('/console/ninebark/replication/setup')).text();
+              """
+                  .formatted(StoreProcess.SECRET_KEY, link.address()));
+      assertThat(shown.stringValue()).doesNotContain(StoreProcess.SECRET_KEY);
+      assertThat(faults()).isEmpty();
+      assertThat(there.listObjectsV2(r -> r.bucket("photos")).keyCount()).isOne();
+
+      link.cut();
+      here.putObject(r -> r.bucket("photos").key("dog"), RequestBody.fromString("dog"));
+      page.run(
+          """
+          await find('tr:has(a) .state:not(.ok)');
+          await click('button', 'Stop');
+          await click('dialog button', 'Stop replication');
+          await find('h2', 'No bucket is replicated');
+          """);
     }
   }
 }

@@ -35,6 +35,7 @@ final class ConsoleFiles {
           "components.js",
           "console.css",
           "decisions.js",
+          "events.js",
           "format.js",
           "groups.js",
           "holder-policies.js",
@@ -49,6 +50,7 @@ final class ConsoleFiles {
           "policies.js",
           "policy-text.js",
           "preact.js",
+          "replication.js",
           "slow-requests.js",
           "uploads.js",
           "users.js");

@@ -81,6 +81,24 @@ export function escapeXml(text) {
   return String(text).replace(/[&<>"'\u0000-\u001f\u007f-\u009f\u2028]/g, character => `&#${character.charCodeAt(0)};`);
 }
 
+/** Returns an element around XML. */
+export const tag = (name, content) => `<${name}>${content}</${name}>`;
+
+/** Returns an element with a text; nothing if the text is empty. */
+export const textTag = (name, text) => (text === '' || text === undefined ? '' : tag(name, escapeXml(text)));
+
+/** Returns a parsed element as XML, without namespaces. XMLSerializer would lose carriage returns. */
+export function xmlOfElement({localName, children, textContent}) {
+  return tag(localName, children.length ? [...children].map(xmlOfElement).join('') : escapeXml(textContent));
+}
+
+/** Parses a document that will be saved again. Browsers return the beginning of one that they cannot read. */
+export function parseWhole(text) {
+  const root = parse(text);
+  if (root.ownerDocument.querySelector('parsererror')) throw new Error('The browser cannot read this XML.');
+  return root;
+}
+
 /** Returns true if XML 1.0 has all characters of a text, escaped or not. */
 export function fitsXml(text) {
   return !/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/.test(text);
@@ -124,6 +142,13 @@ export async function settingOf(bucket, key, query) {
   } catch (error) {
     if (error.status === 404 && error.code !== 'NoSuchBucket' && error.code !== 'NoSuchKey') return undefined;
     throw error;
+  }
+}
+
+/** Throws if a setting of a bucket is no longer this text: saving would undo the change of another user. */
+export async function requireUnchanged(bucket, query, text) {
+  if ((await settingOf(bucket, '', query)) !== text) {
+    throw new Error('The rules were changed elsewhere meanwhile, so nothing was saved. Reload the page to see them.');
   }
 }
 

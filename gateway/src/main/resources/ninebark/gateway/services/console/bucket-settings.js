@@ -1,8 +1,9 @@
 import {link} from './address.js';
 import {admin, command, may, parse, putDocument, s3, settingOf, valueOf} from './api.js';
-import {Check, Confirm, Failure, Field, Form, Loaded, Table, attempt, html, toast, useData} from './components.js';
-import {bytes, count, number, span} from './format.js';
+import {Check, Confirm, Failure, Field, Form, Loaded, VERSIONS_NEED_SPACE, html, toast, useData} from './components.js';
+import {bytes, count, indented} from './format.js';
 import {useState} from './preact.js';
+import {BucketTargets} from './replication.js';
 
 const VERSIONING = 's3:GetBucketVersioning';
 const PUBLIC_ACCESS = 's3:GetBucketPublicAccessBlock';
@@ -10,7 +11,7 @@ const PUBLIC_ACCESS = 's3:GetBucketPublicAccessBlock';
 /** All settings of a bucket: forms for the simple ones, and the documents themselves for the others. */
 export default function Settings({bucket}) {
   const rights = useData(async () => {
-    const actions = ['s3:DeleteBucket', 'ninebark:GetStatus', 'ninebark:ManageQuotas', 'ninebark:ManageOrigins', ...SETTINGS, ...SETTINGS.map(changeOf)];
+    const actions = ['s3:DeleteBucket', 'ninebark:GetStatus', 'ninebark:ManageQuotas', ...SETTINGS, ...SETTINGS.map(changeOf)];
     const allowed = await may(...actions.map(action => [action, action.startsWith('s3:') ? bucket : '']));
     return new Set(actions.filter((_, index) => allowed[index]));
   }, [bucket]);
@@ -20,7 +21,7 @@ export default function Settings({bucket}) {
       ${allowed.has('ninebark:GetStatus') && html`<${Use} bucket=${bucket} mayChange=${allowed.has('ninebark:ManageQuotas')} />`}
       ${allowed.has(PUBLIC_ACCESS) && html`<${PublicAccess} bucket=${bucket} mayChange=${allowed.has(changeOf(PUBLIC_ACCESS))} />`}
     </div>
-    ${allowed.has('ninebark:GetStatus') && html`<${Notified} bucket=${bucket} mayTest=${allowed.has('ninebark:ManageOrigins')} />`}
+    ${allowed.has('ninebark:GetStatus') && html`<${BucketTargets} bucket=${bucket} />`}
     ${DOCUMENTS.filter(one => allowed.has(one.right)).map(one =>
       html`<${Document} key=${one.name} bucket=${bucket} of=${one} mayChange=${allowed.has(changeOf(one.right))} />`)}
     ${allowed.has('s3:DeleteBucket') && html`<${Remove} bucket=${bucket} />`}`}<//>`;
@@ -37,6 +38,7 @@ function Versioning({bucket, mayChange}) {
     <p>${status === 'Enabled' ? 'Deleted and overwritten objects are kept, and can be restored.'
       : status === 'Suspended' ? 'New changes keep no old versions. Those from before are still there.'
       : 'Deleted and overwritten objects are lost at once.'}</p>
+    ${mayChange && status !== 'Enabled' && html`<p class="quiet">You can keep old versions. ${VERSIONS_NEED_SPACE}</p>`}
     ${mayChange && html`<${Form} submit=${status === 'Enabled' ? 'Stop keeping versions' : 'Keep old versions'} onSubmit=${save}>
       <input type="hidden" name="status" value=${status === 'Enabled' ? 'Suspended' : 'Enabled'} /><//>`}`}<//>
   </section>`;
@@ -61,21 +63,6 @@ function Use({bucket, mayChange}) {
           defaultValue=${now.quotaBytes === undefined ? '' : now.quotaBytes / GIB} />
         <${Field} label="Most versions" name="objects" type="number" min="0" placeholder="no limit" defaultValue=${now.quotaObjects ?? ''} />
       </div><//>`}`}<//>
-  </section>`;
-}
-
-/** The destinations that the bucket notifies, with their delays and failures. Nothing if there are none. */
-function Notified({bucket, mayTest}) {
-  const state = useData(async () => (await admin('/events', {bucket})).rows.map(row => row.state), [bucket]);
-  const test = ({consumer}) => attempt(async () => toast(`The destination replied: ${(await command('/events/test', {arn: consumer})).text}`));
-  return state.data?.length > 0 && html`<section class="panel"><h2>Notified of changes</h2>
-    <${Table} caption="Notified of changes" rows=${state.data.map(one => ({...one, key: one.consumer}))} columns=${[
-      {name: 'Destination', of: one => one.consumer},
-      {name: 'Waiting', number: true, of: one => number(one.waiting ?? 0)},
-      {name: 'Behind by', number: true, wide: true, of: one => span(one.delaySeconds)},
-      {name: 'State', of: one => one.failure ? `fails: ${one.failure}` : 'ok'},
-      ...mayTest ? [{name: '', of: one => html`<button onClick=${() => test(one)}>Send a test event</button>`}] : [],
-    ]} />
   </section>`;
 }
 
@@ -109,17 +96,6 @@ const DOCUMENTS = [
     }, undefined, 2),
   },
   {
-    name: 'Lifecycle', query: 'lifecycle', right: 's3:GetLifecycleConfiguration', hint: 'Rules that delete or move objects by their age.',
-    example: () => `<LifecycleConfiguration>
-  <Rule>
-    <ID>remove old logs</ID>
-    <Filter><Prefix>logs/</Prefix></Filter>
-    <Status>Enabled</Status>
-    <Expiration><Days>30</Days></Expiration>
-  </Rule>
-</LifecycleConfiguration>`,
-  },
-  {
     name: 'Encryption', query: 'encryption', right: 's3:GetEncryptionConfiguration', hint: 'The key for new objects.',
     example: () => `<ServerSideEncryptionConfiguration>
   <Rule>
@@ -138,28 +114,6 @@ const DOCUMENTS = [
   </CORSRule>
 </CORSConfiguration>`,
   },
-  {
-    name: 'Events', query: 'notification', right: 's3:GetBucketNotification', hint: 'The destinations that are notified of changes.',
-    empty: '<NotificationConfiguration/>',
-    example: () => `<NotificationConfiguration>
-  <QueueConfiguration>
-    <Queue>arn:minio:sqs::thumbnails:webhook</Queue>
-    <Event>s3:ObjectCreated:*</Event>
-    <Filter>
-      <S3Key>
-        <FilterRule>
-          <Name>prefix</Name>
-          <Value>in/</Value>
-        </FilterRule>
-        <FilterRule>
-          <Name>suffix</Name>
-          <Value>.jpg</Value>
-        </FilterRule>
-      </S3Key>
-    </Filter>
-  </QueueConfiguration>
-</NotificationConfiguration>`,
-  },
 ];
 
 /** The rights to read settings. */
@@ -167,24 +121,11 @@ export const SETTINGS = [VERSIONING, PUBLIC_ACCESS, ...DOCUMENTS.map(one => one.
 
 const changeOf = right => right.replace(':Get', ':Put');
 
-/** Indents a document of one line, as the store returns it. */
-function indented(text) {
-  if (text.startsWith('{')) return JSON.stringify(JSON.parse(text), undefined, 2);
-  const lines = text.replace(/<\?xml[^>]*>\s*/, '').replace(/>\s*</g, '>\n<').split('\n');
-  let depth = 0;
-  return lines.map(line => {
-    if (line.startsWith('</')) depth--;
-    const result = '  '.repeat(depth) + line;
-    if (/^<[^/][^>]*[^/]>$/.test(line)) depth++;
-    return result;
-  }).join('\n');
-}
-
-function Document({bucket, of: {name, query, hint, example, empty}, mayChange}) {
+function Document({bucket, of: {name, query, hint, example}, mayChange}) {
   const [draft, setDraft] = useState();
   const saved = useData(async () => {
     const text = await settingOf(bucket, '', {[query]: ''});
-    return text && !(empty && parse(text).children.length === 0) ? indented(text) : '';
+    return text ? indented(text) : '';
   }, [bucket, query]);
   const done = () => {
     toast('Saved');
@@ -192,7 +133,7 @@ function Document({bucket, of: {name, query, hint, example, empty}, mayChange}) 
     saved.reload();
   };
   const save = async ({text}) => {
-    if (text.trim() || empty) await putDocument(bucket, '', {[query]: ''}, text.trim() || empty);
+    if (text.trim()) await putDocument(bucket, '', {[query]: ''}, text.trim());
     else await s3(bucket, '', {method: 'DELETE', query: {[query]: ''}});
     done();
   };

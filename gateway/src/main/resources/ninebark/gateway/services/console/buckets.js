@@ -1,13 +1,15 @@
 import {link} from './address.js';
 import {admin, allOf, may, s3, s3Xml, valueOf} from './api.js';
-import {Check, Dialog, Field, Form, Loaded, Source, Table, Tabs, html, useData} from './components.js';
+import {Check, Dialog, Field, Form, Loaded, Source, Table, Tabs, VERSIONS_NEED_SPACE, html, useData} from './components.js';
 import {bytes, number, time} from './format.js';
 import Settings, {SETTINGS} from './bucket-settings.js';
+import Events from './events.js';
+import {LifecycleRules} from './lifecycle.js';
 import Objects from './objects.js';
 import ObjectPage from './object.js';
 import {useState} from './preact.js';
 
-/** The list of buckets, or one of them: its objects, one object, or its settings. */
+/** The list of buckets, or one of them: its objects, one object, its rules or its settings. */
 export default function Buckets({path: [bucket], query, session}) {
   if (!bucket) return html`<${List} session=${session} />`;
   if (query.object !== undefined) {
@@ -16,16 +18,26 @@ export default function Buckets({path: [bucket], query, session}) {
   return html`<${Bucket} key=${bucket} bucket=${bucket} query=${query} session=${session} />`;
 }
 
+/** The views of a bucket. A user sees those for which they have one of the rights. */
+const VIEWS = {
+  lifecycle: {name: 'Lifecycle', rights: ['s3:GetLifecycleConfiguration'], component: LifecycleRules},
+  events: {name: 'Events', rights: ['s3:GetBucketNotification'], component: Events},
+  settings: {name: 'Settings', rights: SETTINGS, component: Settings},
+};
+
 function Bucket({bucket, query, session}) {
-  const rights = useData(() => may(...SETTINGS.map(right => [right, bucket])));
-  const hasSettings = rights.data?.includes(true);
-  const tab = query.tab === 'settings' && hasSettings !== false ? 'settings' : 'objects';
+  const allowed = useData(async () => {
+    const rights = Object.values(VIEWS).flatMap(view => view.rights);
+    const answers = await may(...rights.map(right => [right, bucket]));
+    return Object.keys(VIEWS).filter(id => VIEWS[id].rights.some(right => answers[rights.indexOf(right)]));
+  });
+  const tab = (allowed.data ?? Object.keys(VIEWS)).includes(query.tab) ? query.tab : 'objects';
   return html`<div class="head"><h1><a class="up" href=${link('buckets')}>Buckets</a>${bucket}</h1></div>
-    <${Tabs} label="Views of the bucket" current=${tab} tabs=${{objects: 'Objects', ...(hasSettings && {settings: 'Settings'})}}
+    <${Tabs} label="Views of the bucket" current=${tab} tabs=${{objects: 'Objects', ...Object.fromEntries((allowed.data ?? []).map(id => [id, VIEWS[id].name]))}}
       href=${id => link('buckets', [bucket], id === 'objects' ? {} : {tab: id})} />
-    ${tab === 'settings'
-      ? html`<${Settings} bucket=${bucket} session=${session} />`
-      : html`<${Objects} key=${bucket} bucket=${bucket} prefix=${query.prefix ?? ''} />`}`;
+    ${tab === 'objects'
+      ? html`<${Objects} key=${bucket} bucket=${bucket} prefix=${query.prefix ?? ''} />`
+      : html`<${VIEWS[tab].component} bucket=${bucket} session=${session} />`}`;
 }
 
 function List() {
@@ -86,6 +98,7 @@ function Create({onClose}) {
         pattern="[a-z0-9][a-z0-9.\\-]+[a-z0-9]" title="3 to 63 lower-case letters, digits, dots and hyphens"
         hint="Lower-case letters, digits, dots and hyphens." />
       <${Check} name="versioning" label="Keep old versions, so that deleted and overwritten objects can be restored" />
+      <small class="below-check">${VERSIONS_NEED_SPACE}</small>
       <${Check} name="lock" label="Allow locks that protect versions from everyone; this needs versions and cannot be changed later" />
     <//>
   <//>`;

@@ -134,6 +134,9 @@ export function Check({label, ...rest}) {
   return html`<label class="check"><input type="checkbox" ...${rest} /> ${label}</label>`;
 }
 
+/** Says what versioning means for space, wherever it is turned on. */
+export const VERSIONS_NEED_SPACE = 'Deleted and overwritten objects then keep their space, until a lifecycle rule deletes old versions.';
+
 /** Asks before something is destroyed. */
 export function Confirm({title, action, onConfirm, onClose, children}) {
   return html`<${Dialog} title=${title} onClose=${onClose}>
@@ -148,14 +151,15 @@ const classOf = ({number, wide}) => `${number ? 'number' : ''} ${wide ? 'wide' :
 /**
  * A table. Each column is {name, of, number, wide}: its title, a function that returns the content of a cell, whether the
  * content is a number, and whether narrow screens leave the column out. A column of buttons has the name ''.
+ * A table of states has a name, a state and numbers in each row; narrow screens show them below each other.
  */
-export function Table({caption, columns, rows, empty = 'Nothing here yet.'}) {
+export function Table({caption, columns, rows, states, empty = 'Nothing here yet.'}) {
   if (!rows.length) return html`<p class="quiet">${empty}</p>`;
-  return html`<div class="scroll" tabindex="0" role="region" aria-label=${caption}><table>
+  return html`<div class="scroll" tabindex="0" role="region" aria-label=${caption}><table class=${states && 'states'}>
     <thead><tr>${columns.map(column =>
       column.name ? html`<th scope="col" class=${classOf(column)}>${column.name}</th>` : html`<td></td>`)}</tr></thead>
     <tbody>${rows.map(row => html`<tr key=${row.key}>
-      ${columns.map(column => html`<td class=${classOf(column)}>${column.of(row)}</td>`)}
+      ${columns.map(column => html`<td class=${classOf(column)} data-name=${column.name}>${column.of(row)}</td>`)}
     </tr>`)}</tbody>
   </table></div>`;
 }

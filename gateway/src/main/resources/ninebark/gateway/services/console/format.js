@@ -42,4 +42,18 @@ export function ago(instant) {
   return seconds > 0 ? `${span(seconds)} ago` : `in ${span(-seconds)}`;
 }
 
+/** Indents a JSON or XML document of one line, as the store returns it. */
+export function indented(text) {
+  if (text.startsWith('{')) return JSON.stringify(JSON.parse(text), undefined, 2);
+  // The text of an element stays as it is, even if it is empty or only has spaces.
+  const lines = text.replace(/<\?xml[^>]*>\s*/, '').replace(/(<(\w+)>\s*(?=<\/\2>))|>\s*(?=<)/g, (_, empty) => empty?.replaceAll('\n', '&#10;') ?? '>\n').split('\n');
+  let depth = 0;
+  return lines.map(line => {
+    if (line.startsWith('</')) depth--;
+    const result = '  '.repeat(depth) + line;
+    if (/^<[^/!][^>]*(?<!\/)>$/.test(line)) depth++;
+    return result;
+  }).join('\n');
+}
+
 export const percent = (part, whole) => whole ? (100 * part) / whole : 0;

@@ -1,6 +1,6 @@
 // Lifecycle rules as the form edits them, and their XML.
 
-import {allOf, escapeXml, parse, valueOf} from './api.js';
+import {allOf, escapeXml, parse, parseWhole, tag, tagsOf, textTag as text, valueOf, xmlOfElement} from './api.js';
 
 export const CLASSES = ['STANDARD_IA', 'ONEZONE_IA', 'INTELLIGENT_TIERING', 'GLACIER_IR', 'GLACIER', 'DEEP_ARCHIVE'];
 
@@ -13,15 +13,17 @@ export const emptyRule = () => ({
 
 /** Returns the rules of a lifecycle configuration. */
 export function rulesOf(xml) {
-  return allOf(parse(xml), 'Rule').map(ruleOf);
+  return allOf(parseWhole(xml), 'Rule').map(ruleOf);
 }
 
 // A time is a number of days or a date.
 const whenOf = element => valueOf(element, 'Days') || valueOf(element, 'Date').slice(0, 10);
 
-function ruleOf(element) {
+/** Returns the rule of an element. It keeps its XML, which may have more than the form knows. */
+export function ruleOf(element) {
   const and = allOf(element, 'Filter/And')[0] ?? allOf(element, 'Filter')[0] ?? element;
   return {
+    xml: xmlOfElement(element),
     id: valueOf(element, 'ID'),
     enabled: valueOf(element, 'Status') === 'Enabled',
     prefix: valueOf(and, 'Prefix'),
@@ -40,26 +42,53 @@ function ruleOf(element) {
   };
 }
 
-const tag = (name, content) => `<${name}>${content}</${name}>`;
-const text = (name, value) => (value === '' || value === undefined ? '' : tag(name, escapeXml(value)));
 const when = value => (isDate(value) ? text('Date', `${value}T00:00:00Z`) : text('Days', value));
 
 export const isDate = value => value.includes('-');
 
-/** Returns the configuration with these rules. */
-export function xmlOf(rules) {
-  return tag('LifecycleConfiguration', rules.map(rule => tag('Rule', [
+/** Returns the configuration with these rules. Those that the form has not changed stay as they were. */
+export const xmlOf = rules => tag('LifecycleConfiguration', rules.map(rule => rule.xml ?? written(rule)).join(''));
+
+function written(rule) {
+  const old = text('NoncurrentDays', rule.oldDays) + text('NewerNoncurrentVersions', rule.oldKeep);
+  return tag('Rule', [
     text('ID', rule.id),
     filter(rule),
-    text('Status', rule.enabled ? 'Enabled' : 'Disabled'),
+    text('Status', statusOf(rule.enabled)),
     rule.expiration !== '' ? tag('Expiration', when(rule.expiration))
       : rule.removeMarkers ? tag('Expiration', text('ExpiredObjectDeleteMarker', 'true')) : '',
     ...rule.transitions.map(one => tag('Transition', when(one.when) + text('StorageClass', one.to))),
-    rule.oldDays !== '' ? tag('NoncurrentVersionExpiration', text('NoncurrentDays', rule.oldDays) + text('NewerNoncurrentVersions', rule.oldKeep)) : '',
+    old && tag('NoncurrentVersionExpiration', old),
     ...rule.oldTransitions.map(one => tag('NoncurrentVersionTransition',
       text('NoncurrentDays', one.when) + text('NewerNoncurrentVersions', one.keep) + text('StorageClass', one.to))),
     rule.abortDays !== '' ? tag('AbortIncompleteMultipartUpload', text('DaysAfterInitiation', rule.abortDays)) : '',
-  ].join(''))).join(''));
+  ].join(''));
+}
+
+const statusOf = isEnabled => (isEnabled ? 'Enabled' : 'Disabled');
+
+/** Returns a disabled rule enabled, and an enabled one disabled. */
+export function toggled(rule) {
+  const element = parse(rule.xml ?? written(rule));
+  allOf(element, 'Status')[0].textContent = statusOf(!rule.enabled);
+  return ruleOf(element);
+}
+
+/** Returns tags as the form shows them. */
+export const tagLines = tags => tags.map(one => `${one.key}=${one.value}`).join('\n');
+
+/** Returns true if the form can show a rule, and write it again without a loss. */
+export function fitsForm(rule) {
+  if (rule.xml === undefined) return true;
+  const again = written({...rule, tags: tagsOf(tagLines(rule.tags))});
+  return !/[\r\n]/.test(rule.id + rule.prefix) && meaning(parse(again)).join() === meaning(parse(rule.xml)).join();
+}
+
+/** Returns texts that are equal for the different ways to write one rule. */
+function meaning({localName, children, textContent}) {
+  const parts = [...children].flatMap(meaning).sort();
+  if (localName === 'Filter' || localName === 'And' || (localName === 'Prefix' && !textContent)) return parts;
+  return [JSON.stringify([localName, children.length ? parts : localName === 'Date' ? Date.parse(textContent) : textContent])];
 }
 
 function filter(rule) {
@@ -82,7 +111,7 @@ export function sentences(rule) {
     ...rule.transitions.map(one => `move to ${one.to} ${at(one.when)}`),
     rule.expiration !== '' && `delete ${at(rule.expiration)}`,
     ...rule.oldTransitions.map(one => `move old versions to ${one.to} after ${days(one.when)}${keep(one.keep)}`),
-    rule.oldDays !== '' && `delete old versions after ${days(rule.oldDays)}${keep(rule.oldKeep)}`,
+    (rule.oldDays || rule.oldKeep) && `delete old versions${rule.oldDays && ` after ${days(rule.oldDays)}`}${keep(rule.oldKeep)}`,
     rule.removeMarkers && 'remove delete markers without versions',
     rule.abortDays !== '' && `remove unfinished uploads after ${days(rule.abortDays)}`,
   ].filter(Boolean);

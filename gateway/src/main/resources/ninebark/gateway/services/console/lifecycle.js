@@ -1,18 +1,15 @@
 import {link} from './address.js';
-import {admin, allOf, command, may, s3, s3Xml, tagsOf, valueOf} from './api.js';
+import {admin, allOf, command, may, parseWhole, requireUnchanged, s3, s3Xml, tagsOf, valueOf} from './api.js';
 import {Check, Dialog, Failure, Field, Form, Loaded, Source, State, Table, html, toast, useData} from './components.js';
-import {ago, bytes, number, time} from './format.js';
-import {CLASSES, emptyRule, isDate, rulesOf, sentences, subject, xmlOf} from './lifecycle-rules.js';
+import {ago, bytes, count, indented, number, time} from './format.js';
+import {CLASSES, emptyRule, fitsForm, isDate, ruleOf, rulesOf, sentences, subject, tagLines, toggled, xmlOf} from './lifecycle-rules.js';
 import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 10;
+const PURPOSE = 'Rules move objects to cheaper storage classes, or delete them, when they reach an age.';
 
-/** What happens to objects as they grow older: all buckets, or the rules of one. */
-export default function Lifecycle({path}) {
-  return path[0] ? html`<${Bucket} key=${path[0]} name=${path[0]} />` : html`<${Buckets} />`;
-}
-
-function Buckets() {
+/** What happens to objects as they grow older, in all buckets. */
+export default function Lifecycle() {
   const buckets = useData(async () => {
     const [listed, [mayRead]] = await Promise.all([s3Xml(''), may(['ninebark:GetStatus'])]);
     const progress = mayRead ? await admin('/lifecycle') : {buckets: []};
@@ -20,11 +17,11 @@ function Buckets() {
     return {progress, mayRead, names: allOf(listed, 'Buckets/Bucket').map(one => valueOf(one, 'Name')).map(key => ({key, rules: runs.get(key)}))};
   }, [], REFRESH_SECONDS);
   return html`<section class="panel"><h1>Lifecycle rules</h1>
-    <p class="quiet">Rules move objects to cheaper storage classes, or delete them, when they reach an age.</p>
+    <p class="quiet">${PURPOSE}</p>
     <${Loaded} from=${buckets}>${({names, progress, mayRead}) => html`
       ${progress.overdueSeconds > 3600 && html`<p class="notice warning">The oldest action is late by ${ago(Date.now() - progress.overdueSeconds * 1000).replace(' ago', '')}.</p>`}
       <${Table} caption="Buckets" rows=${names} empty="There is no bucket yet." columns=${[
-        {name: 'bucket', of: one => html`<a href=${link('lifecycle', [one.key])}>${one.key}</a>`},
+        {name: 'bucket', of: one => html`<a href=${link('buckets', [one.key], {tab: 'lifecycle'})}>${one.key}</a>`},
         ...(mayRead ? [
           {name: 'rules', of: one => one.rules ? html`<${State} level="ok">active<//>` : html`<span class="quiet">none</span>`},
           {name: 'last run', of: one => one.rules && html`<span class="nowrap">${runText(one.rules.run)}</span>`},
@@ -44,11 +41,12 @@ function runText(run) {
 
 const SMALL_OBJECTS = 'x-amz-transition-default-minimum-object-size';
 
-/** Returns the rules of a bucket, and the headers that belong to them. */
+/** Returns the rules of a bucket, their text, and the headers that belong to them. */
 async function read(bucket) {
   try {
     const response = await s3(bucket, '', {query: {lifecycle: ''}});
-    return {rules: rulesOf(await response.text()), headers: {[SMALL_OBJECTS]: response.headers.get(SMALL_OBJECTS)}};
+    const text = await response.text();
+    return {text, rules: rulesOf(text), headers: {[SMALL_OBJECTS]: response.headers.get(SMALL_OBJECTS)}};
   } catch (error) {
     if (error.code === 'NoSuchLifecycleConfiguration') return {rules: [], headers: {}};
     throw error;
@@ -56,7 +54,7 @@ async function read(bucket) {
 }
 
 /** The rules of one bucket. Changes take effect when they are saved; the preview shows them before. */
-function Bucket({name}) {
+export function LifecycleRules({bucket: name}) {
   const [changed, setChanged] = useState();
   const [edited, setEdited] = useState();
   const [failure, setFailure] = useState();
@@ -65,6 +63,7 @@ function Bucket({name}) {
   const [mayChange, mayPreview] = rights.data ?? [];
   const save = async () => {
     try {
+      await requireUnchanged(name, {lifecycle: ''}, saved.data.text);
       if (changed.length) await s3(name, '', {method: 'PUT', query: {lifecycle: ''}, headers: saved.data.headers, body: xmlOf(changed)});
       else await s3(name, '', {method: 'DELETE', query: {lifecycle: ''}});
       toast('Saved');
@@ -79,10 +78,10 @@ function Bucket({name}) {
   return html`<${Loaded} from=${saved}>${stored => {
     const rules = changed ?? stored.rules;
     return html`
-      <div class="head"><div><a href=${link('lifecycle')}>Lifecycle rules</a><h1>${name}</h1></div>
-        ${mayChange && html`<button onClick=${() => setEdited({index: rules.length, rule: emptyRule()})}>New rule</button>`}</div>
+      <div class="head"><p class="quiet">${PURPOSE}</p>
+        ${mayChange && html`<button class="primary" onClick=${() => setEdited({index: rules.length, rule: emptyRule()})}>New rule</button>`}</div>
       ${changed && html`<section class="notice warning stack" role="status"><div class="head">
-          <span>These rules are not saved. Below you see what they would do.</span>
+          <span>These rules are not saved. ${mayPreview && rules.length > 0 && 'Below you see what they would do.'}</span>
           <div class="actions"><button onClick=${() => { setChanged(); setFailure(); }}>Discard</button><button class="primary" onClick=${save}>Save rules</button></div></div>
         <${Failure} error=${failure} /></section>`}
       ${rules.length === 0 && html`<section class="panel"><p class="quiet">No rules: objects are kept until they are deleted.</p></section>`}
@@ -90,13 +89,14 @@ function Bucket({name}) {
         <div class="head"><h2>${rule.id || 'Rule without a name'}</h2><${State} level=${rule.enabled ? 'ok' : 'none'}>${rule.enabled ? 'enabled' : 'disabled'}<//></div>
         <p class="quiet">${subject(rule)}</p>
         <ul class="steps">${sentences(rule).map(one => html`<li>${one}</li>`)}</ul>
+        ${!fitsForm(rule) && html`<details><summary>The form cannot show all of this rule</summary><pre tabindex="0">${indented(rule.xml)}</pre></details>`}
         ${mayChange && html`<div class="actions">
-          <button class="small" onClick=${() => setEdited({index, rule})}>Edit</button>
-          <button class="small" onClick=${() => replace(rules, index, {...rule, enabled: !rule.enabled})}>${rule.enabled ? 'Disable' : 'Enable'}</button>
+          <button class="small" onClick=${() => setEdited({index, rule})}>${fitsForm(rule) ? 'Edit' : 'Edit as XML'}</button>
+          <button class="small" onClick=${() => replace(rules, index, toggled(rule))}>${rule.enabled ? 'Disable' : 'Enable'}</button>
           <button class="small" onClick=${() => replace(rules, index)}>Delete</button></div>`}
       </section>`)}</div>`}
       ${mayPreview && rules.length > 0 && html`<${Preview} bucket=${name} xml=${xmlOf(rules)} />`}
-      ${edited && html`<${Rule} start=${edited.rule} onClose=${() => setEdited()} onDone=${rule => { replace(rules, edited.index, rule); setEdited(); }} />`}`;
+      ${edited && html`<${fitsForm(edited.rule) ? Rule : RuleText} start=${edited.rule} onClose=${() => setEdited()} onDone=${rule => { replace(rules, edited.index, rule); setEdited(); }} />`}`;
   }}<//>`;
 }
 
@@ -114,7 +114,7 @@ function Preview({bucket, xml}) {
         {name: 'first', of: one => html`<span title=${time(one.first)}>${new Date(one.first) <= Date.now() ? 'now' : ago(one.first)}</span>`},
         ...Object.entries(HORIZONS).map(([id, title]) => ({name: title, number: true, of: one => tally(one.when[id])})),
       ]} />
-      <p class="quiet">${found.unaffected.count > 0 && html`${number(found.unaffected.count)} objects (${bytes(found.unaffected.bytes)}) stay as they are${found.onLegalHold.count > 0 && `, ${number(found.onLegalHold.count)} of them because of a legal hold`}. `}
+      <p class="quiet">${found.unaffected.count > 0 && html`Unchanged: ${count(found.unaffected.count, 'object')} (${bytes(found.unaffected.bytes)})${found.onLegalHold.count > 0 && `, ${number(found.onLegalHold.count)} of them because of a legal hold`}. `}
         ${found.idleRules.length > 0 && `Without effect now: ${found.idleRules.join(', ')}.`}</p>
       ${found.unavailableClasses.length > 0 && html`<p class="notice warning">This store does not have ${found.unavailableClasses.join(', ')}: objects are not moved there.</p>`}
       <${Source} command=${`lifecycle preview --bucket ${bucket}`} />
@@ -144,13 +144,27 @@ function Transitions({label, items, onChange, isOld}) {
     <div><button type="button" class="small" onClick=${() => onChange([...items, {to: CLASSES.find(name => items.every(one => one.to !== name)) ?? CLASSES[0], when: '', keep: ''}])}>Move to another storage class</button></div>`;
 }
 
+/** A rule that the form would change, such as one with '=' in the key of a tag. */
+function RuleText({start, onClose, onDone}) {
+  const done = ({xml}) => {
+    const element = parseWhole(xml);
+    if (element.localName !== 'Rule' || !valueOf(element, 'Status')) throw new Error('Expected one element Rule, with a Status.');
+    onDone(ruleOf(element));
+  };
+  return html`<${Dialog} wide title=${start.id} onClose=${onClose}>
+    <${Form} submit="Preview" onCancel=${onClose} onSubmit=${done}>
+      <${Field} as="textarea" label="Rule as XML" name="xml" defaultValue=${indented(start.xml)} spellcheck=${false} autofocus />
+    <//>
+  <//>`;
+}
+
 function Rule({start, onClose, onDone}) {
   const [rule, setRule] = useState(start);
-  const [tags, setTags] = useState(start.tags.map(tag => `${tag.key}=${tag.value}`).join('\n'));
+  const [tags, setTags] = useState(tagLines(start.tags));
   const put = field => value => setRule(old => ({...old, [field]: value}));
   const set = field => event => put(field)(event.target.type === 'checkbox' ? event.target.checked : event.target.value);
   const done = () => {
-    const finished = {...rule, tags: tagsOf(tags)};
+    const finished = {...rule, xml: undefined, tags: tagsOf(tags)};
     if (sentences(finished).length === 0) throw new Error('This rule does nothing yet. Choose at least one action.');
     onDone(finished);
   };

@@ -193,8 +193,8 @@ function Placement({bucket, name, versionId}) {
   const found = useData(() => admin('/explain/object', {bucket, key: name, version: versionId}), [bucket, name, versionId]);
   return html`<section class="panel"><h2>Where it is stored</h2><${Loaded} from=${found}>${object => html`
     <p>${object.nextAction
-      ? html`Next <a href=${link('lifecycle', [bucket])}>lifecycle action</a>: <strong>${object.nextAction.action}</strong> at ${time(object.nextAction.at)}, by the rule ${object.nextAction.rule}.`
-      : html`No <a href=${link('lifecycle', [bucket])}>lifecycle rule</a> will change it.`}</p>
+      ? html`Next <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle action</a>: <strong>${object.nextAction.action}</strong> at ${time(object.nextAction.at)}, by the rule ${object.nextAction.rule}.`
+      : html`No <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle rule</a> will change it.`}</p>
     ${object.stripeCount === 0
       ? html`<p>The object is small: its ${bytes(object.inlineBytes)} are stored in the index, on all its replicas.</p>`
       : html`<${Redundancy} object=${object} /><${Shards} stripe=${object.stripes[0]} stripes=${object.stripeCount} isLocal=${object.hasLocalDisks} />`}

@@ -147,14 +147,15 @@ function Work({status: {work, disks}}) {
   const [begins] = disks.filter(disk => disk.givenUp).map(disk => disk.givenUp).sort();
   const waiting = Object.values(work.repairsByRemainingRedundancy).reduce((sum, one) => sum + one, 0);
   const workers = Object.entries(work.workers);
-  const failing = workers.filter(([, {failure}]) => failure).map(([name, {failure}]) => `${name} (${failure.reason})`);
+  const failing = workers.filter(([, {failure}]) => failure);
   return html`<section class="panel"><h2>Background work</h2>
     <dl class="facts">
       <dt>repair</dt><dd><${To} page="cluster">${waiting ? `${count(waiting, 'stripe')} waiting, the oldest since ${ago(work.oldestRepair)}` : begins ? `begins ${ago(begins)}, if an offline disk does not return` : 'nothing to repair'}<//></dd>
       <dt>verified</dt><dd>${work.oldestUnverified ? `all data was read within ${ago(work.oldestUnverified).replace(' ago', '')}` : 'not completely yet'}</dd>
       <dt>rebalancing</dt><dd><${To} page="cluster">${work.movingGroups ? `${count(work.movingGroups, 'placement group')} moving` : 'idle'}<//></dd>
       <dt>lifecycle</dt><dd><${To} page="lifecycle">${work.lifecycleOverdueSeconds > 3600 ? 'late' : 'on time'}<//></dd>
-      <dt>workers</dt><dd>${workers.length} run; ${failing.length ? `retrying: ${failing.join(', ')}` : 'none fails'}</dd>
+      <dt>workers</dt><dd>${workers.length} run; ${failing.length ? count(failing.length, 'fails', 'fail') : 'none fails'}
+        ${failing.map(([name, {failure}]) => html`<p><${State} level="warning"><strong>${name}</strong> has failed for ${span(failure.seconds)}, and is retried: ${failure.reason}<//></p>`)}</dd>
     </dl>
     <${Source} command="scrub status" metrics=${['repair_queue', 'scrub_oldest_verification_timestamp_seconds']} />
   </section>`;

@@ -1,0 +1,178 @@
+import {link} from './address.js';
+import {admin, command, may} from './api.js';
+import {Check, Confirm, Dialog, Field, Form, Loaded, Source, State, Table, VERSIONS_NEED_SPACE, html, toast, useData} from './components.js';
+import {ago, count, number, span, time} from './format.js';
+import {useState} from './preact.js';
+
+const REFRESH_SECONDS = 5;
+
+// As in 'ninebark replicate status'.
+const LATE_SECONDS = 10;
+const OLD_SECONDS = 60;
+
+/** Returns what 'ninebark replicate status' reads, with the address of each row's target. */
+async function read() {
+  const [state, {buckets}] = await Promise.all([admin('/replication'), admin('/replication/setup')]);
+  const targets = new Map(buckets.map(one => [one.name, one.targets]));
+  const rows = state.buckets.filter(row => row.target).map(row => ({
+    ...row,
+    key: `${row.bucket} ${row.target}`,
+    // A row is shown even if its target was removed between the two requests.
+    to: targets.get(row.bucket)?.find(one => one.arn === row.target) ?? {arn: row.target, place: row.target},
+  }));
+  return {...state, buckets, rows};
+}
+
+/** Second sites and backups: how far they are behind, and what they lack. */
+export default function Replication() {
+  const [isStarting, setStarting] = useState(false);
+  const state = useData(read, [], REFRESH_SECONDS);
+  const rights = useData(() => may(['ninebark:ExportIdentities'], ['ninebark:ManageOrigins']));
+  const [mayStart, mayStop] = rights.data ?? [];
+  return html`<div class="head"><h1>Replication</h1>
+      ${mayStart && html`<button class="primary" onClick=${() => setStarting(true)}>Set up a second site</button>`}</div>
+    <${Loaded} from=${state}>${({buckets, rows, users, arrivals}) => {
+      const places = Map.groupBy(rows, row => row.to.place);
+      const replicated = new Set(rows.map(row => row.bucket));
+      const others = buckets.map(one => one.name).filter(name => !replicated.has(name));
+      return html`
+        ${arrivals.length > 0 && html`<${Arrivals} arrivals=${arrivals} />`}
+        ${rows.length === 0 && html`<section class="panel"><h2>No bucket is replicated to another store</h2>
+          <p class="quiet">A second site is another Ninebark that gets each change within seconds. If you lose this site, applications go on there.</p></section>`}
+        ${[...places].map(([place, its]) => html`<${Target} key=${place} rows=${its} users=${users} mayStop=${mayStop} onChange=${state.reload} />`)}
+        ${rows.length > 0 && others.length > 0 && html`<section class="panel"><h2>Not replicated</h2>
+          <ul class="chips">${others.map(name => html`<li><${BucketLink} name=${name} /></li>`)}</ul></section>`}`;
+    }}<//>
+    ${isStarting && html`<${Start} onChange=${state.reload} onClose=${() => setStarting(false)} />`}`;
+}
+
+const BucketLink = ({name}) => html`<a class="name" href=${link('buckets', [name])}>${name}</a>`;
+
+const kindOf = to => (to.isBackup ? 'Backup' : 'Second site');
+
+function stateOf(row) {
+  if (row.failure) return ['critical', `fails: ${row.failure}`];
+  if (row.waiting === undefined) return ['none', 'what exists already is being replicated'];
+  if (row.delaySeconds >= LATE_SECONDS) return ['warning', 'late'];
+  return row.refused > 0 ? ['warning', `${count(row.refused, 'version')} cannot be replicated`] : ['ok', 'ok'];
+}
+
+const PROGRESS = [
+  {name: 'state', of: row => html`<${State} level=${stateOf(row)[0]}>${stateOf(row)[1]}<//>`},
+  {name: 'waiting changes', number: true, of: row => (row.waiting === undefined ? '–' : number(row.waiting))},
+  {name: 'behind by', number: true, of: row => span(row.delaySeconds)},
+];
+
+/** A second site or a backup, with the buckets that go there. */
+function Target({rows, users, mayStop, onChange}) {
+  const [isAsked, setAsked] = useState(false);
+  const [{to}] = rows;
+  // The ARN of a store is that of its buckets without their names.
+  const own = users.filter(row => !to.isBackup && to.arn.startsWith(`${row.target}:`)).map(row => ({...row, key: ''}));
+  const stop = async () => {
+    try {
+      for (const {bucket} of rows) await command('/replication/stop', {bucket, endpoint: to.endpoint});
+      toast('Stopped');
+      setAsked(false);
+    } finally {
+      onChange();
+    }
+  };
+  return html`<section class="panel"><div class="head"><h2>${kindOf(to)} <span class="quiet">${to.place}</span></h2>
+      ${mayStop && to.endpoint && html`<button onClick=${() => setAsked(true)}>Stop</button>`}</div>
+    <${Table} states caption=${`Buckets at ${to.place}`} rows=${[...own, ...rows]} columns=${[
+      {name: 'bucket', of: row => (row.bucket ? html`<${BucketLink} name=${row.bucket} />` : html`<span class="quiet">users and rights</span>`)},
+      ...PROGRESS,
+    ]} />
+    <${Source} command="replicate status" metrics=${['replication_delay_seconds']} />
+    ${isAsked && html`<${Confirm} title="Stop replication" action="Stop replication" onClose=${() => setAsked(false)} onConfirm=${stop}>
+      <p>No more changes of ${count(rows.length, 'bucket')} are sent to <strong>${to.endpoint}</strong>. What it has stays there, and versioning stays on.</p><//>`}
+  </section>`;
+}
+
+/** The targets of one bucket, for its settings. */
+export function BucketTargets({bucket}) {
+  const rows = useData(async () => (await read()).rows.filter(row => row.bucket === bucket), [bucket], REFRESH_SECONDS);
+  return html`<section class="panel"><div class="head"><h2>Replication</h2><a href=${link('replication')}>All targets</a></div>
+    <${Loaded} from=${rows}>${all => html`<${Table} states caption="Targets" rows=${all} empty="This bucket has no second site and no backup."
+      columns=${[{name: 'target', of: ({to}) => html`${kindOf(to)} <code>${to.place}</code>`}, ...PROGRESS]} />`}<//>
+  </section>`;
+}
+
+/** The sites whose changes are replicated to this one. */
+function Arrivals({arrivals}) {
+  return html`<section class="panel"><h2>Replicated to this site</h2>
+    <${Table} states caption="Other sites" rows=${arrivals.map((one, key) => ({...one, key}))} columns=${[
+      {name: 'from', of: one => one.address},
+      {name: 'state', of: one => (!one.complete ? html`<${State} level="none">what exists already is still arriving<//>`
+        : one.ageSeconds < OLD_SECONDS ? html`<${State} level="ok">ok<//>` : html`<${State} level="warning">later changes are missing here<//>`)},
+      {name: 'all changes until', number: true, of: one => (one.complete ? html`<span title=${ago(one.complete)}>${time(one.complete, true)}</span>` : '–')},
+    ]} />
+    <${Source} command="replicate status" />
+  </section>`;
+}
+
+/** Does what 'ninebark replicate start' does. The secret key stays in its field, and no response contains it. */
+function Start({onChange, onClose}) {
+  const setup = useData(() => admin('/replication/setup'));
+  const [results, setResults] = useState();
+  const done = found => {
+    setResults(found);
+    onChange();
+  };
+  return html`<${Dialog} title="Set up a second site" onClose=${onClose}>
+    ${!isSecureContext ? html`<p class="notice warning">This page has no TLS, so others could read the secret key. Open the console by HTTPS, or on the server's machine.</p>`
+      : results ? html`<${Results} results=${results} onClose=${onClose} />`
+      : html`<${Loaded} from=${setup}>${({buckets}) => (buckets.length === 0
+        ? html`<p>There is no bucket to replicate yet. Create one first.</p>`
+        : html`<${StartForm} buckets=${buckets} onDone=${done} onClose=${onClose} />`)}<//>`}
+  <//>`;
+}
+
+function StartForm({buckets, onDone, onClose}) {
+  const [takesAll, setTakesAll] = useState(true);
+  const [names, setNames] = useState([]);
+  const [current, setCurrent] = useState();
+  const chosen = buckets.filter(one => takesAll || names.includes(one.name));
+  const unversioned = chosen.filter(one => !one.hasVersioning).map(one => one.name);
+  const start = async ({address, accessKey, secretKey, limit}) => {
+    const endpoint = address.trim().replace(/\/$/, '');
+    // Not quoted: an address with '@' contains a key.
+    if (!/^https?:\/\/[^/@?#\s]+$/.test(endpoint)) throw new Error('Expected an address such as https://second.example.org:9000, without a bucket or a key.');
+    if (chosen.length === 0) throw new Error('Choose at least one bucket.');
+    const target = JSON.stringify({
+      address: {endpoint, bucket: '', folder: ''}, accessKeyId: accessKey.trim(), secret: secretKey, isEncrypted: false, takesAll,
+      bandwidth: {bytesPerSecond: Math.round(limit * 1e6), fromHour: 0, toHour: 0},
+    });
+    const results = [];
+    for (const {name} of chosen) {
+      setCurrent(`Starting ${name}, ${results.length + 1} of ${chosen.length}…`);
+      results.push(await command('/replication/start', {bucket: name}, target).then(({omitted}) => ({name, omitted}), error => ({name, error})));
+    }
+    setCurrent();
+    // Probably the address or the key is wrong, so the form stays.
+    if (results.every(one => one.error)) throw results[0].error;
+    onDone(results);
+  };
+  return html`<${Form} submit=${unversioned.length ? 'Turn on versioning and start' : 'Start'} onCancel=${onClose} onSubmit=${start}>
+    <${Field} label="Address of the second site" name="address" required autofocus spellcheck=${false} placeholder="https://second.example.org:9000"
+      hint="The S3 endpoint of another Ninebark, as this server reaches it." />
+    <div class="row">
+      <${Field} label="Access key of its root user" name="accessKey" required spellcheck=${false} />
+      <${Field} label="Secret key" name="secretKey" type="password" required autocomplete="new-password" />
+    </div>
+    <${Field} label="Limit in MB per second" name="limit" type="number" min="0.001" step="any" placeholder="no limit" />
+    <${Check} label="All buckets, also later ones, and all users with their keys and rights" checked=${takesAll} onChange=${event => setTakesAll(event.target.checked)} />
+    ${!takesAll && html`<fieldset class="checks even"><legend>Only these buckets</legend>${buckets.map(({name}) => html`
+      <${Check} label=${name} checked=${names.includes(name)} onChange=${({target: {checked}}) => setNames(old => (checked ? [...old, name] : old.filter(one => one !== name)))} />`)}</fieldset>`}
+    <p class="notice warning">${unversioned.length > 0 && html`<strong>This turns on versioning in ${count(unversioned.length, 'bucket')}: ${unversioned.join(', ')}. </strong>`}
+      The replicated buckets${takesAll && ', also later ones,'} have versioning at both sites. ${VERSIONS_NEED_SPACE}</p>
+    ${current && html`<p class="quiet" role="status">${current}</p>`}
+  <//>`;
+}
+
+function Results({results, onClose}) {
+  return html`<${Form} submit="Done" onSubmit=${onClose}><ul class="findings">${results.map(({name, omitted, error}) => html`<li>${error
+    ? html`<${State} level="critical">${name} is not replicated: ${error.message.replace(`bucket ${name}: `, '')}<//>`
+    : html`<${State} level=${omitted.length ? 'warning' : 'ok'}>${name} is being replicated${omitted.length > 0 && `, except ${omitted.join('; ')}`}<//>`}</li>`)}</ul><//>`;
+}
