@@ -1,6 +1,7 @@
 package ninebark.gateway.client;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -30,6 +31,8 @@ public final class ParallelKeys implements AutoCloseable {
           try {
             work.run();
           } catch (InterruptedException stopped) {
+            // Otherwise the caller would take unfinished work for done.
+            failure.compareAndSet(null, new InterruptedIOException("stopped"));
             Thread.currentThread().interrupt();
           } catch (IOException | RuntimeException | Error unexpected) {
             failure.compareAndSet(null, unexpected);
