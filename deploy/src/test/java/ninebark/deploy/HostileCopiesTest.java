@@ -97,13 +97,16 @@ class HostileCopiesTest {
   }
 
   @Test
-  void metadata_that_the_second_site_can_never_take_is_not_sent_again() throws Exception {
-    // In a response, and so in the copy, its encoding is a third longer.
+  void metadata_that_the_backup_can_never_take_reaches_the_second_site() throws Exception {
+    // In a response, and so in the backup, its encoding is a third longer.
     postForm("wide", "x-amz-meta-a", "ü".repeat(1000), "x".repeat(100_000));
     here.putObject(r -> r.bucket(BUCKET).key("next"), RequestBody.fromString("x"));
 
     Await.await(TIMEOUT, () -> status("next") == ReplicationStatus.COMPLETED);
     assertThat(status("wide")).isEqualTo(ReplicationStatus.FAILED);
+    Await.await(TIMEOUT, () -> exists(BUCKET, "wide"));
+    assertThat(there.headObject(r -> r.bucket(BUCKET).key("wide")).metadata())
+        .isEqualTo(here.headObject(r -> r.bucket(BUCKET).key("wide")).metadata());
   }
 
   private static ReplicationStatus status(String key) {

@@ -9,13 +9,15 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import ninebark.storagenode.fixture.Pace;
 
 /** Passes connections on to a server until it is cut. Threads: safe. */
 final class NetworkLink implements AutoCloseable {
   private final ServerSocket listener;
-  private final URI server;
+  private volatile URI server;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+  private final AtomicLong bytesUntilCut = new AtomicLong(Long.MAX_VALUE);
   private volatile boolean isCut;
   private volatile Duration delay = Duration.ZERO;
 
@@ -39,7 +41,7 @@ final class NetworkLink implements AutoCloseable {
           client.close();
           continue;
         }
-        var target = new Socket(server.getHost(), server.getPort());
+        var target = connect(client);
         open.add(target);
         Thread.ofVirtual().start(() -> passLate(client, target));
         Thread.ofVirtual().start(() -> pass(target, client));
@@ -49,15 +51,32 @@ final class NetworkLink implements AutoCloseable {
     }
   }
 
+  private Socket connect(Socket client) throws IOException {
+    try {
+      return new Socket(server.getHost(), server.getPort());
+    } catch (IOException refused) {
+      client.close();
+      throw refused;
+    }
+  }
+
   private void passLate(Socket from, Socket to) {
     Pace.pause(delay);
     pass(from, to);
   }
 
-  private static void pass(Socket from, Socket to) {
+  private void pass(Socket from, Socket to) {
     try (from;
         to) {
-      from.getInputStream().transferTo(to.getOutputStream());
+      from.setTcpNoDelay(true);
+      var bytes = new byte[16 << 10];
+      var in = from.getInputStream();
+      for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
+        to.getOutputStream().write(bytes, 0, count);
+        if (bytesUntilCut.addAndGet(-count) < 0) {
+          cut();
+        }
+      }
     } catch (IOException cut) {
       // Both ends are closed.
     }
@@ -69,12 +88,27 @@ final class NetworkLink implements AutoCloseable {
     open.clear();
   }
 
+  /** Cuts the link when it has passed so many more bytes. */
+  void cutAfter(long bytes) {
+    bytesUntilCut.set(bytes);
+  }
+
+  boolean isCut() {
+    return isCut;
+  }
+
+  /** Passes new connections to another address, as after a restart of the server. */
+  void leadTo(URI moved) {
+    server = moved;
+  }
+
   /** Makes the first request of each new connection wait. */
   void delay(Duration changed) {
     delay = changed;
   }
 
   void repair() {
+    bytesUntilCut.set(Long.MAX_VALUE);
     isCut = false;
   }
 

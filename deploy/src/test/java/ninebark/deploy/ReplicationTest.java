@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.gateway.client.ClientKey;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
@@ -54,6 +56,10 @@ class ReplicationTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String BUCKET = "photos";
 
+  /** Keys of clients need HTTPS, which a proxy may provide. */
+  private static final String CONFIG =
+      TestStore.OTHER_ACCOUNT + "\ngateway: {http: {trusted-proxies: [127.0.0.1]}}";
+
   @TempDir Path folder;
 
   private TestStore first;
@@ -65,8 +71,8 @@ class ReplicationTest {
 
   @BeforeEach
   void start() throws Exception {
-    first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
-    second = TestStore.start(folder.resolve("second"), TestStore.OTHER_ACCOUNT);
+    first = TestStore.start(folder.resolve("first"), CONFIG);
+    second = TestStore.start(folder.resolve("second"), CONFIG);
     source = first.client();
     target = second.client();
     toFirst = new NetworkLink(first.endpoint());
@@ -268,13 +274,17 @@ class ReplicationTest {
         r -> r.bucket(BUCKET).key("key").versionId(id).bypassGovernanceRetention(true));
     awaitEqual();
 
-    source.putObject(
-        r -> r.bucket(BUCKET).key("archived").storageClass(StorageClass.GLACIER),
-        RequestBody.fromBytes(new byte[20_000]));
+    putUnreadable("secret");
     Await.await(
         TIMEOUT,
         () ->
-            source.headObject(r -> r.bucket(BUCKET).key("archived")).replicationStatus()
+            source
+                    .headObject(
+                        r ->
+                            r.bucket(BUCKET)
+                                .key("secret")
+                                .overrideConfiguration(ReplicationTest::addKey))
+                    .replicationStatus()
                 == ReplicationStatus.FAILED);
     Await.await(
         TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
@@ -454,16 +464,16 @@ class ReplicationTest {
       throws Exception {
     var to = toSecond.address() + path;
     source.createBucket(r -> r.bucket(BUCKET));
-    var deleted = putArchived("deleted");
-    putArchived("kept");
+    var deleted = putUnreadable("deleted");
+    putUnreadable("kept");
     replicate(first, "start", "--to", to, "--buckets", BUCKET);
     awaitFailed("2 versions");
 
     source.close();
     first.close();
-    first = TestStore.start(folder.resolve("first"), TestStore.OTHER_ACCOUNT);
+    first = TestStore.start(folder.resolve("first"), CONFIG);
     source = first.client();
-    putArchived("later");
+    putUnreadable("later");
     awaitFailed("3 versions");
 
     source.deleteObject(r -> r.bucket(BUCKET).key("deleted").versionId(deleted));
@@ -472,14 +482,20 @@ class ReplicationTest {
   }
 
   /** Writes an object that cannot be replicated, and returns its version id. */
-  private String putArchived(String key) {
+  private String putUnreadable(String key) {
     source.putBucketVersioning(
         r -> r.bucket(BUCKET).versioningConfiguration(v -> v.status("Enabled")));
     return source
         .putObject(
-            r -> r.bucket(BUCKET).key(key).storageClass(StorageClass.GLACIER),
+            r -> r.bucket(BUCKET).key(key).overrideConfiguration(ReplicationTest::addKey),
             RequestBody.fromString("x"))
         .versionId();
+  }
+
+  private static void addKey(AwsRequestOverrideConfiguration.Builder request) {
+    var key = KindsOfVersions.WITH_CUSTOMER_KEY;
+    IntStream.range(0, key.count()).forEach(at -> request.putHeader(key.name(at), key.value(at)));
+    request.putHeader("x-forwarded-proto", "https");
   }
 
   private void awaitFailed(String count) throws Exception {
@@ -509,6 +525,8 @@ class ReplicationTest {
     Await.await(TIMEOUT, () -> versions(target).size() == 3);
     assertThat(head(target, "key").ssekmsKeyId()).isEqualTo(key);
     assertThat(head(target, "default").serverSideEncryptionAsString()).isEqualTo("aws:kms");
+    assertThat(head(target, "default").ssekmsKeyId())
+        .isEqualTo(head(source, "default").ssekmsKeyId());
     assertThat(target.getObjectAsBytes(r -> r.bucket(BUCKET).key("key")).asUtf8String())
         .isEqualTo("text");
   }
@@ -586,7 +604,8 @@ class ReplicationTest {
   }
 
   @Test
-  void an_archived_object_is_not_replicated_and_an_event_says_so() throws Exception {
+  void an_object_with_the_key_of_a_client_is_not_replicated_and_an_event_says_so()
+      throws Exception {
     var events = new CopyOnWriteArrayList<String>();
     var receiver = receiver(events);
     try {
@@ -594,9 +613,7 @@ class ReplicationTest {
       source.createBucket(r -> r.bucket(BUCKET));
       replicate(first, "start", "--to", toSecond.address().toString());
       notifyOf("s3:Replication:*");
-      source.putObject(
-          r -> r.bucket(BUCKET).key("archived").storageClass("GLACIER"),
-          RequestBody.fromString("x"));
+      putUnreadable("secret");
       Await.await(
           TIMEOUT,
           () ->
@@ -604,7 +621,8 @@ class ReplicationTest {
                   .anyMatch(
                       event ->
                           event.contains("Replication:OperationFailedReplication")
-                              && event.contains("archived")
+                              && event.contains("secret")
+                              && event.contains("SSE-C")
                               && event.contains("failureReason")));
     } finally {
       receiver.stop(0);

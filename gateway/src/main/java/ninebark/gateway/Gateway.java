@@ -43,6 +43,7 @@ import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.ReadListener;
 import ninebark.gateway.s3.backend.RequestingIndex;
 import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.operation.Operations;
 import ninebark.gateway.s3.origin.ObjectFetcher;
 import ninebark.gateway.s3.origin.Origins;
@@ -94,6 +95,7 @@ public final class Gateway implements Worker.Owner {
   private final ChangeFeeds feeds;
   private final ChangeSender notifications;
   private final ReplicationTargets replicationTargets;
+  private final StoredBytes storedBytes;
   private final InventoryWorker inventories;
 
   private Gateway(
@@ -114,6 +116,7 @@ public final class Gateway implements Worker.Owner {
       ChangeFeeds feeds,
       ChangeSender notifications,
       ReplicationTargets replicationTargets,
+      StoredBytes storedBytes,
       InventoryWorker inventories) {
     this.server = server;
     this.identities = identities;
@@ -132,6 +135,7 @@ public final class Gateway implements Worker.Owner {
     this.feeds = feeds;
     this.notifications = notifications;
     this.replicationTargets = replicationTargets;
+    this.storedBytes = storedBytes;
     this.inventories = inventories;
     keyMaintenance.start();
     keyUses =
@@ -338,6 +342,7 @@ public final class Gateway implements Worker.Owner {
         feeds,
         notifications,
         replicationTargets,
+        new StoredBytes(stripes, cipher, kmsKeys),
         inventories);
   }
 
@@ -375,6 +380,11 @@ public final class Gateway implements Worker.Owner {
   /** Returns the buckets of other stores to which objects are copied. */
   public ReplicationTargets replicationTargets() {
     return replicationTargets;
+  }
+
+  /** Returns the reader of objects for replication. */
+  public StoredBytes storedBytes() {
+    return storedBytes;
   }
 
   /** Returns the admin API for MinIO's clients, which needs a source of the store's state. */

@@ -85,7 +85,8 @@ record Handlers(
   S3Response run(Operation handler, S3Request request) throws IOException {
     try (var _ = request.memory()) {
       boolean isCopy = request.headers().has(ReplicaHeader.NAME);
-      if (isCopy) {
+      // An operation on a bucket authorizes the sender for each key in its body.
+      if (isCopy && request.objectKey().isPresent()) {
         authorizer.authorizeSender(request, ImportHeaders.ACTION);
       }
       // The bucket may get a feed while a copy arrives, which must not look like a local change.

@@ -122,7 +122,12 @@ final class StoreGateway {
     var settings = new SettingsBackup(data.folder.cluster(), own, gateway.identities()::epoch);
     var copies =
         new Replication(
-            data.index, gateway.replicationTargets(), own, settings, data.cipher, traffic);
+            data.index,
+            gateway.replicationTargets(),
+            own,
+            settings,
+            gateway.storedBytes(),
+            traffic);
     gateway.replicationTargets().setTest(copies::test);
     return copies;
   }

@@ -294,7 +294,8 @@ public final class SimulatedGateway {
             new ClientKey(ACCESS_KEY, SECRET_KEY, Optional.empty()),
             Optional.empty());
     var settings = new SettingsBackup(new UUID(0, 1), own, gateway.identities()::epoch);
-    var copies = new Replication(index, replicationTargets, own, settings, cipher, traffic);
+    var copies =
+        new Replication(index, replicationTargets, own, settings, gateway.storedBytes(), traffic);
     replicationTargets.setTest(copies::test);
     gateway.feeds().add(new ChangeSender("replication", copies, index, clock, meters));
     diskPages =

@@ -9,14 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.TestStore;
-import ninebark.gateway.protocol.archive.TarWriter;
 import ninebark.gateway.protocol.document.MfaDelete;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.parameter.ImportHeaders;
-import ninebark.gateway.s3.parameter.ObjectMetadata;
-import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
@@ -26,7 +23,6 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Requester;
-import ninebark.metadata.VersionId;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -212,25 +208,6 @@ class BucketReplicationTest {
   }
 
   @Test
-  void versions_that_are_sent_again_do_not_stop_the_others() {
-    http.put(BUCKET + "?versioning", ENABLED);
-    var first = new ObjectKey("first");
-    assertThat(sendMarkers(first)).isEqualTo("200");
-    assertThat(sendMarkers(first, new ObjectKey("second"))).isEqualTo("200");
-    assertThat(http.get(BUCKET + "?versions").text()).contains("first", "second");
-  }
-
-  @Test
-  void the_content_of_a_delete_marker_in_an_archive_is_never_stored() {
-    var tar = new TarWriter();
-    tar.add("page", Map.of(ReplicaArchive.DELETE_MARKER, "true"), new byte[20_000]);
-
-    var _ = http.send("PUT", BUCKET + "/archive", tar.finish(), ObjectMetadata.EXTRACT + ": true");
-
-    assertThat(http.head(BUCKET + "/page").status()).isEqualTo(404);
-  }
-
-  @Test
   void a_replica_does_not_replace_a_locked_version_without_an_id() {
     http.put(BUCKET + "/key", "locked");
     http.put(BUCKET + "?versioning", ENABLED);
@@ -276,24 +253,6 @@ class BucketReplicationTest {
     assertThat(store.index.query(new Query.ListChanges(feed.partition(), id, 0, 10)))
         .map(change -> change.requester().map(Requester::isReplication))
         .containsExactly(Optional.of(true));
-  }
-
-  /** Sends delete markers of another store, which are always the same. */
-  private String sendMarkers(ObjectKey... keys) {
-    var archive = new ReplicaArchive();
-    for (var key : keys) {
-      archive.addMarker(
-          key,
-          new VersionId.Imported("a4f0c9b3-1f0e-4f7e-9d5c-6e1f2a3b4c5d"),
-          Instant.parse("2026-12-24T18:30:00Z"));
-    }
-    return http.send(
-            "PUT",
-            BUCKET + "/archive",
-            archive.finish(),
-            ObjectMetadata.EXTRACT + ": true",
-            ReplicaHeader.NAME + ": true")
-        .outcome();
   }
 
   @Test

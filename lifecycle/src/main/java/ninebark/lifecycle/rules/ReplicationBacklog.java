@@ -13,7 +13,7 @@ import ninebark.metadata.VersionSelector;
 
 /**
  * The versions of a bucket that a target of replication may lack. As at S3, lifecycle rules leave
- * them alone: an expired version would exist at neither site, and an archived one cannot be read.
+ * them alone: an expired version would exist at neither site.
  *
  * @param consumers the present ones; a failure for a former target keeps no version
  * @param since time of the oldest change that a target has not confirmed

@@ -68,7 +68,7 @@ public record AccessControlList(AccountId owner, List<Grant> grants) {
   /** A grantee in a header: {@code id="..."}. */
   private static final Pattern GRANTEE = Pattern.compile("\\s*(\\w+)\\s*=\\s*\"?([^\"]*?)\"?\\s*");
 
-  private static final int MAX_GRANTS = 100;
+  public static final int MAX_GRANTS = 100;
   private static final String ROOT = "AccessControlPolicy";
 
   private static final XmlShape SHAPE =

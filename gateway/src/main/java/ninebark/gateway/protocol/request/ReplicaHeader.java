@@ -10,6 +10,9 @@ import ninebark.gateway.http.message.Headers;
 public final class ReplicaHeader {
   public static final String NAME = "x-amz-ninebark-replica";
 
+  /** The header with the SHA-256 of the records in the body of StoreVersions. */
+  public static final String RECORDS_DIGEST = "x-amz-ninebark-records-sha256";
+
   /** Marks the requests. */
   public static final Headers VALUE = Headers.builder().add(NAME, "true").build();
 

@@ -11,7 +11,7 @@ import ninebark.gateway.http.message.S3Name;
 
 /**
  * The table of all operations: 112 from the S3 model, 6 from S3 Control, the browser form, the CORS
- * preflight, four of MinIO, and one of Ninebark. Each row defines how requests are recognized, the
+ * preflight, four of MinIO, and two of Ninebark. Each row defines how requests are recognized, the
  * required IAM action and resource, and the name in metrics and logs. Requests that match no row
  * are refused.
  */
@@ -200,7 +200,8 @@ public enum S3Operation {
       "GET /bucket?replication-reset-status", "s3:GetReplicationConfiguration", "arn"),
   PUT_BUCKET_REPLICATION_RESYNC(
       "PUT /bucket?replication-reset", "s3:PutReplicationConfiguration", "arn reset-id older-than"),
-  RESTORE_VERSIONS("POST /bucket?restore-versions", "s3:PutObject");
+  RESTORE_VERSIONS("POST /bucket?restore-versions", "s3:PutObject"),
+  STORE_VERSIONS("POST /bucket?store-versions", "s3:PutObject");
 
   /** The header with the number of the account in requests to S3 Control. */
   public static final String ACCOUNT_HEADER = "x-amz-account-id";
@@ -354,6 +355,7 @@ public enum S3Operation {
           UNTAG_RESOURCE,
           DELETE_OBJECTS,
           RESTORE_VERSIONS,
+          STORE_VERSIONS,
           PUT_OBJECT_TAGGING,
           PUT_OBJECT_RETENTION,
           PUT_OBJECT_LEGAL_HOLD ->
@@ -370,7 +372,7 @@ public enum S3Operation {
   /** Returns true if the operation may change objects or uploads. */
   public boolean changesObjects() {
     return switch (this) {
-      case DELETE_OBJECTS, RESTORE_VERSIONS, POST_OBJECT -> true;
+      case DELETE_OBJECTS, RESTORE_VERSIONS, STORE_VERSIONS, POST_OBJECT -> true;
       case SELECT_OBJECT_CONTENT -> false;
       default -> resource == Resource.OBJECT && !isRead();
     };

@@ -123,7 +123,7 @@ public final class UnsupportedHeaders {
     for (var lock : List.of("mode", "retain-until-date", "legal-hold")) {
       supportedBy.put("x-amz-object-lock-" + lock, writes);
     }
-    for (var imported : List.of("version-id", "last-modified", "etag", "owner")) {
+    for (var imported : List.of("version-id", "last-modified", "etag")) {
       supportedBy.put(
           "x-amz-ninebark-" + imported,
           Set.of(
@@ -132,10 +132,12 @@ public final class UnsupportedHeaders {
               S3Operation.COMPLETE_MULTIPART_UPLOAD,
               S3Operation.DELETE_OBJECT));
     }
+    supportedBy.put(ReplicaHeader.RECORDS_DIGEST, Set.of(S3Operation.STORE_VERSIONS));
     supportedBy.put(AccountHeader.NAME, EnumSet.allOf(S3Operation.class));
     supportedBy.put(
         ReplicaHeader.NAME,
         Set.of(
+            S3Operation.STORE_VERSIONS,
             S3Operation.PUT_OBJECT,
             S3Operation.CREATE_MULTIPART_UPLOAD,
             S3Operation.UPLOAD_PART,

@@ -41,7 +41,12 @@ public final class AuditRules {
   public static boolean isAdministrative(S3Operation operation) {
     return switch (operation) {
       case PUT_OBJECT_ACL, PUT_OBJECT_RETENTION, PUT_OBJECT_LEGAL_HOLD -> true;
-      case DELETE_OBJECTS, RESTORE_VERSIONS, POST_OBJECT, WRITE_GET_OBJECT_RESPONSE, PREFLIGHT ->
+      case DELETE_OBJECTS,
+          RESTORE_VERSIONS,
+          STORE_VERSIONS,
+          POST_OBJECT,
+          WRITE_GET_OBJECT_RESPONSE,
+          PREFLIGHT ->
           false;
       default ->
           operation.resource() != Resource.OBJECT

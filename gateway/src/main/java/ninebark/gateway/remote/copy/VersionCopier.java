@@ -12,7 +12,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -40,16 +39,6 @@ public final class VersionCopier {
 
   /** Size of parts if those of the old store are unknown. */
   private static final long PART_BYTES = 512L << 20;
-
-  private static final Set<String> SYSTEM_METADATA =
-      Set.of(
-          "content-type",
-          "cache-control",
-          "content-disposition",
-          "content-encoding",
-          "content-language",
-          "expires",
-          ObjectMetadata.REDIRECT);
 
   /** Marks requests that change objects while a bucket is copied. */
   public static final Headers MIGRATION =
@@ -184,7 +173,7 @@ public final class VersionCopier {
         .forEach(
             (name, values) -> {
               var lower = name.toLowerCase(Locale.ROOT);
-              if (isMetadata(lower)) {
+              if (ObjectMetadata.isMetadata(lower)) {
                 headers.add(lower, ascii(lower, String.join(",", values)));
               }
             });
@@ -194,11 +183,6 @@ public final class VersionCopier {
     }
     lock(object).forEach(headers::add);
     return headers;
-  }
-
-  /** Returns true for a header that clients set and get back, and that is no instruction. */
-  public static boolean isMetadata(String name) {
-    return ObjectMetadata.isUserMetadata(name) || SYSTEM_METADATA.contains(name);
   }
 
   /** Encodes other characters than ASCII as S3 does in its responses, or as a URL needs them. */

@@ -17,6 +17,7 @@ import ninebark.gateway.remote.copy.Differences.ComparedKey;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
+import ninebark.gateway.s3.parameter.ObjectMetadata;
 
 /** Compares buckets of both stores and reports the differences. Threads: one. */
 public final class StoreComparison {
@@ -104,7 +105,7 @@ public final class StoreComparison {
         .forEach(
             (name, values) -> {
               var lower = name.toLowerCase(Locale.ROOT);
-              if (VersionCopier.isMetadata(lower)) {
+              if (ObjectMetadata.isMetadata(lower)) {
                 attributes.put(lower, VersionCopier.ascii(lower, String.join(",", values)));
               }
             });

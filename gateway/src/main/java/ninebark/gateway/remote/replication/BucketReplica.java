@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
@@ -26,16 +26,13 @@ import ninebark.gateway.protocol.document.ObjectOwnership;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.document.TagSet;
+import ninebark.gateway.protocol.replica.ReplicaFormat;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.remote.copy.Differences;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
-import ninebark.gateway.remote.copy.VersionCopier;
 import ninebark.gateway.s3.backend.Limits;
-import ninebark.gateway.s3.backend.ObjectKeys;
-import ninebark.gateway.s3.parameter.ImportHeaders;
-import ninebark.gateway.s3.parameter.ObjectEncryption;
-import ninebark.gateway.s3.parameter.ReplicaArchive;
+import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
 import ninebark.gateway.s3.targets.FailedVersions;
 import ninebark.gateway.s3.targets.ReplicationProgress;
@@ -43,7 +40,6 @@ import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
-import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
@@ -55,7 +51,6 @@ import ninebark.metadata.Retention;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.storagenode.ClientId;
-import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,21 +63,16 @@ final class BucketReplica implements Consumer {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
 
   /** Memory for a request with several versions. */
-  private static final int ARCHIVE_KIB = 4 << 10;
+  private static final int BATCH_KIB = 4 << 10;
 
-  private static final String STANDARD = "STANDARD";
   private static final int BAD_REQUEST = 400;
   private static final int FORBIDDEN = 403;
   private static final int NOT_FOUND = 404;
   private static final int METHOD_NOT_ALLOWED = 405;
-  private static final int PRECONDITION_FAILED = 412;
 
   private static final Headers OVERRIDING_LOCKS =
       ReplicaHeader.VALUE.and(
           Headers.builder().add("x-amz-bypass-governance-retention", "true").build());
-
-  /** The target has the version already. */
-  private static final String IS_THERE = "ConditionalRequestConflict";
 
   /** Errors that every request gets. */
   private static final Set<String> SIGNATURE_ERRORS =
@@ -97,11 +87,6 @@ final class BucketReplica implements Consumer {
   private static final String OTHER_OBJECT =
       "the other store has another object of this name without a version id";
 
-  private static final String KMS_KEY_MISSING = "KMS.NotFoundException";
-
-  /** Asks for the target's default key. */
-  private static final Headers DEFAULT_KMS_KEY = ObjectEncryption.withKmsKey(ObjectKeys.S3_ALIAS);
-
   /** Time in which no other process takes over and replicates a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
 
@@ -112,27 +97,20 @@ final class BucketReplica implements Consumer {
   private final Bucket bucket;
   private final String arn;
   private final ReplicationDocument rules;
-  private final Function<ObjectInfo, Headers> encryption;
   private final S3Client sourceClient;
   private final S3Client targetClient;
   private final SourceBucket source;
-  private final VersionCopier copier;
-  private final DataCipher cipher;
+  private final VersionSender sender;
   private final ReplicationProgress.Count count;
   private final int parallelCount;
   private final FairSemaphore memory;
-  private final Throttle throttle;
   private final ResyncSteps steps;
   private final Refusals refusals;
 
-  /** True if the target gets the KMS keys of the source. */
-  private final boolean getsKeys;
-
   /**
-   * @param encryption returns the headers that give a replica the KMS key of an object
+   * @param kmsKeyNames returns the name of a KMS key at the target
    * @param sourceClient reads the source
    * @param targetClient writes to the store of the target
-   * @param cipher decrypts small objects
    * @param parallelCount the most keys whose versions are replicated at the same time
    * @param memory of all transfers to the place of the target, in KiB
    */
@@ -141,10 +119,10 @@ final class BucketReplica implements Consumer {
       Bucket bucket,
       ReplicationTarget target,
       ReplicationDocument rules,
-      Function<ObjectInfo, Headers> encryption,
+      UnaryOperator<String> kmsKeyNames,
       S3Client sourceClient,
       S3Client targetClient,
-      DataCipher cipher,
+      StoredBytes stored,
       ReplicationProgress.Count count,
       int parallelCount,
       FairSemaphore memory,
@@ -156,19 +134,17 @@ final class BucketReplica implements Consumer {
     this.refusals =
         new Refusals(
             bucket.name(), new FailedVersions(index, bucket.id(), arn, rules, count.refused()));
-    this.getsKeys = target.takesAll();
     this.rules = rules;
-    this.encryption = encryption;
     this.sourceClient = sourceClient;
     this.targetClient = targetClient;
     this.count = count;
     this.parallelCount = parallelCount;
     this.memory = memory;
-    this.cipher = cipher;
-    this.throttle = throttle;
     this.steps = steps;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
-    this.copier = new VersionCopier(sourceClient, targetClient, ReplicaHeader.VALUE, throttle);
+    this.sender =
+        new VersionSender(
+            index, bucket, stored, kmsKeyNames, target, targetClient, memory, throttle);
   }
 
   @Override
@@ -178,7 +154,7 @@ final class BucketReplica implements Consumer {
     }
     return switch (change.kind()) {
       case PUT, POST, COPY, ADD_DELETE_MARKER ->
-          change.length() <= Limits.INLINE_BYTES ? ReplicaArchive.MAX_VERSIONS : 1;
+          change.length() <= Limits.INLINE_BYTES ? ReplicaFormat.MAX_RECORDS : 1;
       default -> 1;
     };
   }
@@ -206,9 +182,6 @@ final class BucketReplica implements Consumer {
       // Removals have no status, so each attempt would count them again.
       if (changes.size() == 1 && first.etag().isPresent()) {
         refusals.add(new VersionName(first.key(), first.version()), refused.reason());
-        if (refused.isImpossibleObject()) {
-          return 0;
-        }
       }
       // It is sent again, but other keys do not wait for it.
       throw new ChangeRefusedException(refused.getMessage());
@@ -226,7 +199,7 @@ final class BucketReplica implements Consumer {
     if (changes.size() == 1 && batchCount(changes.getFirst()) == 1) {
       return receive(changes.getFirst()) ? 1 : 0;
     }
-    return copyTogether(
+    return copyOrThrow(
         changes.stream()
             .filter(change -> !isReplicated(change))
             .map(change -> new VersionName(change.key(), change.version()))
@@ -239,6 +212,21 @@ final class BucketReplica implements Consumer {
    * @return the number of versions that the target has now
    */
   private int copyTogether(List<VersionName> versions) throws IOException, InterruptedException {
+    try {
+      return copyOrThrow(versions);
+    } catch (ChangeRefusedException marked) {
+      int copied = 0;
+      for (var version : versions.size() == 1 ? List.<VersionName>of() : versions) {
+        copied += copyTogether(List.of(version));
+      }
+      return copied;
+    }
+  }
+
+  /**
+   * @throws ChangeRefusedException if a version cannot be read now. It has the status FAILED then
+   */
+  private int copyOrThrow(List<VersionName> versions) throws IOException, InterruptedException {
     if (versions.isEmpty()) {
       return 0;
     }
@@ -267,26 +255,24 @@ final class BucketReplica implements Consumer {
   }
 
   private int copyAll(List<VersionName> versions) throws IOException, InterruptedException {
-    var archive = new ReplicaArchive();
-    var archived = new ArrayList<VersionName>();
+    var small = new ArrayList<VersionSender.Outgoing>();
     var others = new ArrayList<VersionName>();
     int copied = 0;
-    memory.acquire(new ClientId(bucket.owner().value(), ""), ARCHIVE_KIB);
+    memory.acquire(new ClientId(bucket.owner().value(), ""), BATCH_KIB);
     try {
       var found = index.query(new Query.ReadVersions(bucket.id(), versions));
       for (int i = 0; i < versions.size(); i++) {
-        (add(archive, versions.get(i), found.get(i)) ? archived : others).add(versions.get(i));
+        var version = versions.get(i);
+        small(version, found.get(i)).ifPresentOrElse(small::add, () -> others.add(version));
       }
-      if (!archived.isEmpty()) {
-        if (send(archived.getFirst().key(), archive.finish())) {
-          copied = archived.size();
-          archive.lengths().forEach(count::add);
-        } else {
-          others.addAll(archived);
-        }
+      if (sendTogether(small)) {
+        copied = small.size();
+        small.forEach(each -> count.add(each.length()));
+      } else {
+        small.forEach(each -> others.add(each.sent().name()));
       }
     } finally {
-      memory.release(ARCHIVE_KIB);
+      memory.release(BATCH_KIB);
     }
     for (var version : others) {
       copied += copyOne(version) ? 1 : 0;
@@ -294,58 +280,43 @@ final class BucketReplica implements Consumer {
     return copied;
   }
 
-  /** Adds a version to an archive, if a rule selects it and its bytes are in the index. */
-  private boolean add(
-      ReplicaArchive archive, VersionName version, Query.Lookup<Query.StoredObject> found)
-      throws IOException {
+  /** Returns the record of a version, if a rule selects it and it can share a request. */
+  private Optional<VersionSender.Outgoing> small(
+      VersionName version, Query.Lookup<Query.StoredObject> found) {
     return switch (found) {
-      case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
-        var info = object.info();
-        var rule = rules.ruleFor(arn, info.key().value(), info.tags());
-        // A version of another class may be archived: it must be restored before it can be
-        // replicated.
-        boolean canAdd =
-            rule.isPresent()
-                && !refusals.contains(info)
-                && info.storageClass().equals(STANDARD)
-                && object.content() instanceof Content.Inline
-                && ObjectEncryption.attributes(info.headers()).isEmpty();
-        if (canAdd && object.content() instanceof Content.Inline(var encrypted)) {
-          var headers = storageClass(info, rule).and(ImportHeaders.access(bucket, info));
-          archive.add(info, headers, cipher.decrypt(encrypted), Instant.now());
-        }
-        yield canAdd;
-      }
-      case Query.Lookup.DeleteMarker<Query.StoredObject>(var id, var lastModified) -> {
-        boolean isCopied = copiesMarker(version.key());
-        if (isCopied) {
-          archive.addMarker(version.key(), id, lastModified);
-        }
-        yield isCopied;
-      }
+      case Query.Lookup.Hit<Query.StoredObject>(var object) ->
+          storageClass(object.info())
+              .filter(_ -> VersionSender.isSmall(object) && !refusals.contains(object.info()))
+              .map(storageClass -> sender.small(object, storageClass));
+      case Query.Lookup.DeleteMarker<Query.StoredObject>(_, var lastModified) ->
+          Optional.of(sender.marker(version, lastModified))
+              .filter(_ -> copiesMarker(version.key()));
       case Query.Lookup.NoSuchKey<Query.StoredObject> _,
           Query.Lookup.NoSuchVersion<Query.StoredObject> _ ->
-          false;
+          Optional.empty();
     };
+  }
+
+  /** Returns the storage class of a version's replica; empty if no rule selects the version. */
+  private Optional<String> storageClass(ObjectInfo info) {
+    return rules
+        .ruleFor(arn, info.key().value(), info.tags())
+        .map(rule -> rule.storageClass().orElse(info.storageClass()));
   }
 
   private boolean copiesMarker(ObjectKey key) {
     return rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesMarkers).isPresent();
   }
 
-  /**
-   * Sends an archive.
-   *
-   * @param first one of its keys
-   * @return false if the target has refused a version: it may have it already
-   */
-  private boolean send(ObjectKey first, byte[] archive) throws IOException, InterruptedException {
-    throttle.await(archive.length);
+  /** Returns false if one of the versions was refused, or cannot be read. */
+  private boolean sendTogether(List<VersionSender.Outgoing> small)
+      throws IOException, InterruptedException {
     try {
-      var target = S3Client.path(source.copy(), first.value());
-      var _ = targetClient.send("PUT", target, ReplicaArchive.HEADERS, archive);
+      if (!small.isEmpty()) {
+        sender.sendAll(small);
+      }
       return true;
-    } catch (S3Client.RequestRefusedException refused) {
+    } catch (S3Client.RequestRefusedException | ChangeRefusedException refused) {
       LOG.debug("{} versions are replicated one by one: {}", bucket.name(), refused.getMessage());
       return false;
     }
@@ -364,13 +335,17 @@ final class BucketReplica implements Consumer {
       case PUT, POST, COPY, COMPLETE_UPLOAD, ADD_DELETE_MARKER ->
           !concernsOtherObject(change) && copy(new VersionName(change.key(), change.version()));
       case DELETE -> !concernsOtherObject(change) && delete(change.key(), change.version());
-      case PUT_TAGS, DELETE_TAGS, PUT_ACL, PUT_RETENTION, PUT_LEGAL_HOLD ->
+      case PUT_TAGS,
+          DELETE_TAGS,
+          PUT_ACL,
+          PUT_RETENTION,
+          PUT_LEGAL_HOLD,
+          PUT_ANNOTATION,
+          DELETE_ANNOTATION ->
           !concernsOtherObject(change) && update(change);
       // The other bucket has lifecycle rules and archives of its own.
       case EXPIRE,
           EXPIRE_BY_DELETE_MARKER,
-          PUT_ANNOTATION,
-          DELETE_ANNOTATION,
           RESTORE,
           FINISH_RESTORE,
           END_RESTORE,
@@ -412,7 +387,7 @@ final class BucketReplica implements Consumer {
           } else {
             together.add(version.name());
           }
-          if (together.size() == ReplicaArchive.MAX_VERSIONS) {
+          if (together.size() == ReplicaFormat.MAX_RECORDS) {
             var full = List.copyOf(together);
             keys.start(() -> copied.addAndGet(copyAndRecount(full, newRefusals)));
             together.clear();
@@ -527,7 +502,7 @@ final class BucketReplica implements Consumer {
       return copyTogether(versions);
     } catch (S3Client.RequestRefusedException refused) {
       // A missing key is about to arrive.
-      if (!concernsObject(refused) || refused.code().equals(KMS_KEY_MISSING)) {
+      if (!concernsObject(refused) || refused.code().equals(VersionSender.KMS_KEY_MISSING)) {
         throw refused;
       }
       if (versions.size() == 1) {
@@ -586,6 +561,12 @@ final class BucketReplica implements Consumer {
     if (isStronger(info, inTarget)) {
       setRetention(info, false);
     }
+    try {
+      sender.sendAnnotations(info);
+    } catch (ChangeRefusedException unreadable) {
+      refusals.add(version.name(), unreadable.getMessage());
+      return;
+    }
     var _ = succeed(info);
   }
 
@@ -604,15 +585,26 @@ final class BucketReplica implements Consumer {
 
   /** Replicates a version if a rule selects it and it still exists. */
   private boolean copyOne(VersionName copied) throws IOException, InterruptedException {
-    var key = copied.key();
-    return switch (find(copied)) {
-      case Query.Lookup.Hit<ObjectInfo>(var info) ->
-          rules.ruleFor(arn, key.value(), info.tags()).isPresent() && send(info) && succeed(info);
-      case Query.Lookup.DeleteMarker<ObjectInfo>(var version, var lastModified) ->
-          copiesMarker(key)
-              && send(listed(key, version, lastModified), Headers.EMPTY, Headers.EMPTY);
-      case Query.Lookup.NoSuchKey<ObjectInfo> _, Query.Lookup.NoSuchVersion<ObjectInfo> _ -> false;
-    };
+    var selector = new VersionSelector.Exactly(copied.id());
+    switch (index.query(new Query.ReadObject(bucket.id(), copied.key(), selector))) {
+      case Query.Lookup.Hit<Query.StoredObject>(var object) -> {
+        var storageClass = storageClass(object.info());
+        return storageClass.isPresent()
+            && send(copied, object, storageClass.get())
+            && succeed(object.info());
+      }
+      case Query.Lookup.DeleteMarker<Query.StoredObject>(_, var lastModified)
+          when copiesMarker(copied.key()) -> {
+        sender.send(sender.marker(copied, lastModified));
+        count.add(0);
+        return true;
+      }
+      case Query.Lookup.DeleteMarker<Query.StoredObject> _,
+          Query.Lookup.NoSuchKey<Query.StoredObject> _,
+          Query.Lookup.NoSuchVersion<Query.StoredObject> _ -> {
+        return false;
+      }
+    }
   }
 
   /** Removes the mark of a version that could not be replicated before. */
@@ -625,63 +617,19 @@ final class BucketReplica implements Consumer {
     return new ListedVersion(key.value(), marker.text(), true, "", 0, lastModified, "");
   }
 
-  private boolean send(ObjectInfo info) throws IOException, InterruptedException {
-    var version = ListedVersion.of(info);
-    var access = ImportHeaders.access(bucket, info);
-    var storageClass = storageClass(info, rules.ruleFor(arn, info.key().value(), info.tags()));
-    try {
-      return send(version, access.and(encryption.apply(info)), storageClass);
-    } catch (S3Client.RequestRefusedException refused) {
-      // If KMS keys are replicated, this key will arrive.
-      if (getsKeys || !refused.code().equals(KMS_KEY_MISSING)) {
-        throw refused;
-      }
-      return send(version, access.and(DEFAULT_KMS_KEY), storageClass);
-    }
-  }
-
-  /** Returns the header with the storage class of a replica; none for the default class. */
-  private static Headers storageClass(ObjectInfo info, Optional<Rule> rule) {
-    var storageClass = rule.flatMap(Rule::storageClass).orElse(info.storageClass());
-    return storageClass.equals(STANDARD)
-        ? Headers.EMPTY
-        : Headers.builder().add("x-amz-storage-class", storageClass).build();
-  }
-
-  private boolean send(ListedVersion version, Headers access, Headers storageClass)
+  private boolean send(VersionName version, Query.StoredObject object, String storageClass)
       throws IOException, InterruptedException {
     try {
-      copyWithin(version, access.and(storageClass));
-      count.add(version.bytes());
+      sender.send(object, storageClass);
+      count.add(object.info().length());
       return true;
-    } catch (S3Client.RequestRefusedException refused) {
-      if (refused.code().equals("InvalidStorageClass") && storageClass.count() > 0) {
-        // The target has no such class.
-        return send(version, access, Headers.EMPTY);
-      }
-      if (refused.isOf(targetClient)) {
-        if (refused.code().equals(IS_THERE)) {
-          return true;
-        }
-        throw refused;
-      }
-      boolean isReplaced = refused.status() == NOT_FOUND || refused.status() == PRECONDITION_FAILED;
-      if (!isReplaced) {
-        // Archived, or encrypted with a key that only the client has. It must not stop the others.
-        refusals.add(version.name(), refused.reason());
-      }
+    } catch (VersionSender.MissingKeyException missing) {
+      // All objects may have this key, so they must not wait in the feed. A resync retries them.
+      refusals.add(version, missing.getMessage());
       return false;
-    }
-  }
-
-  /** Replicates a version as soon as there is memory for it. */
-  private void copyWithin(ListedVersion version, Headers more)
-      throws IOException, InterruptedException {
-    memory.acquire(new ClientId(bucket.owner().value(), ""), VersionCopier.COPY_KIB);
-    try {
-      copier.copy(source, version, more);
-    } finally {
-      memory.release(VersionCopier.COPY_KIB);
+    } catch (ChangeRefusedException unsent) {
+      refusals.add(version, unsent.getMessage());
+      throw unsent;
     }
   }
 
@@ -709,8 +657,8 @@ final class BucketReplica implements Consumer {
   }
 
   /**
-   * Replicates the tags, the ACL, the retention or the legal hold of a version. The last writer
-   * wins, which here is the site whose change arrives last.
+   * Replicates the tags, the ACL, the lock or an annotation of a version. The last writer wins,
+   * which here is the site whose change arrives last.
    */
   private boolean update(Change change) throws IOException, InterruptedException {
     var version = new VersionName(change.key(), change.version());
@@ -735,7 +683,7 @@ final class BucketReplica implements Consumer {
       if (refused.status() != NOT_FOUND) {
         throw refused;
       }
-      return send(info) && succeed(info);
+      return copy(version);
     }
     if (refusals.contains(info)) {
       // Another change of it may have been refused.
@@ -748,6 +696,9 @@ final class BucketReplica implements Consumer {
     switch (change.kind()) {
       case PUT_TAGS, DELETE_TAGS -> put(info, "tagging=", TagSet.document(info.tags()));
       case PUT_ACL -> setAcl(info);
+      case PUT_ANNOTATION, DELETE_ANNOTATION ->
+          sender.sendAnnotation(
+              info, ((Change.Detail.Annotation) change.detail().orElseThrow()).name());
       case PUT_RETENTION ->
           setRetention(
               info,

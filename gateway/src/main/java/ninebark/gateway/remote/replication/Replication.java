@@ -28,6 +28,7 @@ import ninebark.gateway.remote.backup.SettingsBackup;
 import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketSetting;
 import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
@@ -40,7 +41,6 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
-import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.background.ClientTraffic;
 import org.slf4j.Logger;
@@ -101,7 +101,7 @@ public final class Replication implements Consumers {
 
   private final SettingsBackup settings;
   private final SettingsReplication settingsReplication;
-  private final DataCipher cipher;
+  private final StoredBytes stored;
   private final CatchUp catchUp;
 
   /** A client of a second site, or of the bucket with a backup. */
@@ -136,9 +136,9 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * @param sourceClient reads the objects of the source
+   * @param sourceClient reads the objects of backups
    * @param settings writes users and settings to backups
-   * @param cipher decrypts small objects, and encrypts backups
+   * @param stored reads the objects for second sites; its cipher encrypts backups
    * @param traffic counts all requests to this process
    */
   public Replication(
@@ -146,7 +146,7 @@ public final class Replication implements Consumers {
       ReplicationTargets targets,
       S3Client sourceClient,
       SettingsBackup settings,
-      DataCipher cipher,
+      StoredBytes stored,
       ClientTraffic traffic) {
     this.catchUp =
         new CatchUp(
@@ -159,7 +159,7 @@ public final class Replication implements Consumers {
     this.sourceClient = sourceClient;
     this.settings = settings;
     this.settingsReplication = new SettingsReplication(index);
-    this.cipher = cipher;
+    this.stored = stored;
   }
 
   /**
@@ -228,7 +228,8 @@ public final class Replication implements Consumers {
   }
 
   private BackupFolder folder(Connection connection, ReplicationTarget target, Form.Backup form) {
-    return new BackupFolder(connection.client, target.bucket(), form.folder(), Optional.of(cipher));
+    return new BackupFolder(
+        connection.client, target.bucket(), form.folder(), Optional.of(stored.cipher()));
   }
 
   private static boolean hasVersions(S3Client store, String bucket)
@@ -303,10 +304,10 @@ public final class Replication implements Consumers {
                     bucket,
                     target,
                     document,
-                    this::encryptionOf,
+                    targets::kmsKeyName,
                     owner,
                     connection.client.actingFor(bucket.owner()),
-                    cipher,
+                    stored,
                     targets.progress().of(bucket.id(), name),
                     connection.parallelCount,
                     buffers,
@@ -334,7 +335,7 @@ public final class Replication implements Consumers {
     }
   }
 
-  /** Returns the headers that give a replica the KMS key of an object; none if it has none. */
+  /** Returns the headers that give a backup the KMS key of an object; none if it has none. */
   private Headers encryptionOf(ObjectInfo object) {
     return ObjectEncryption.kmsKey(object.headers())
         .map(targets::kmsKeyName)

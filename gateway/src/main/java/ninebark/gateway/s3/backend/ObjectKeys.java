@@ -2,6 +2,7 @@ package ninebark.gateway.s3.backend;
 
 import java.io.IOException;
 import ninebark.gateway.s3.S3Request;
+import ninebark.metadata.AccountId;
 
 /** Keys of the key management service that encrypt objects. */
 public interface ObjectKeys {
@@ -42,4 +43,7 @@ public interface ObjectKeys {
    * @throws ninebark.gateway.http.error.S3Exception as {@link #forWriting}
    */
   EncryptionKey forReading(S3Request request, String arn) throws IOException;
+
+  /** Returns the key of an object that the store itself reads for the root user of an account. */
+  EncryptionKey forReading(AccountId reader, String arn) throws IOException;
 }

@@ -32,6 +32,13 @@ public final class RequestDocument {
   }
 
   private static byte[] bytes(S3Request request, Backend backend) throws IOException {
+    var bytes = verified(request, backend);
+    request.memory().reserveTree(bytes.length);
+    return bytes;
+  }
+
+  /** Returns the body, without reserving memory for parsing it. */
+  public static byte[] verified(S3Request request, Backend backend) throws IOException {
     int limit = backend.limits().internal().maxDocumentBytes();
     var payload = request.payload();
     var clientDigests = ClientDigests.of(request.headers(), payload);
@@ -54,7 +61,6 @@ public final class RequestDocument {
         bytes.writeBytes(copy);
       }
       var _ = clientDigests.verify(payload, digests.finish());
-      request.memory().reserveTree(bytes.size());
       return bytes.toByteArray();
     }
   }

@@ -62,31 +62,14 @@ record DeleteObject(Backend backend) implements Operation {
     };
   }
 
-  /** Returns the command that adds the delete marker of another store in the headers. */
-  Command.ImportDeleteMarker marker(S3Request request) throws IOException {
-    var imported =
-        ImportHeaders.of(request, backend)
-            .orElseThrow(
-                () -> S3Error.INVALID_REQUEST.because("A delete marker needs its time and id."));
-    return marker(request, imported.version());
-  }
-
-  private static Command.ImportDeleteMarker marker(S3Request request, ImportedVersion version) {
-    return new Command.ImportDeleteMarker(request.bucket().id(), request.key(), version);
-  }
-
   /** Adds a delete marker with the id and time of another store. */
   private S3Response addMarker(S3Request request, ImportedVersion version) throws IOException {
-    requireAdded(request, backend.submit(marker(request, version)));
-    return deleted(version.id().text(), true);
-  }
-
-  static void requireAdded(S3Request request, Reply.ImportDeleteMarker reply) {
-    switch (reply) {
-      case Reply.ImportDeleteMarker.Added() -> {}
+    var command = new Command.ImportDeleteMarker(request.bucket().id(), request.key(), version);
+    return switch (backend.submit(command)) {
+      case Reply.ImportDeleteMarker.Added() -> deleted(version.id().text(), true);
       case Reply.OutOfOrder() -> throw ImportHeaders.outOfOrder();
       case Reply.ImportDeleteMarker.NoSuchBucket() -> throw request.noSuchBucket();
-    }
+    };
   }
 
   private static S3Response deleted(String version, boolean marker) {

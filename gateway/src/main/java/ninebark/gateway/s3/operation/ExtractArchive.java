@@ -28,14 +28,11 @@ import ninebark.gateway.s3.backend.BodyWriter;
 import ninebark.gateway.s3.backend.ClientDigests;
 import ninebark.gateway.s3.backend.ContentReader;
 import ninebark.gateway.s3.backend.Limits;
-import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
-import ninebark.gateway.s3.parameter.ReplicaArchive;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectKey;
-import ninebark.metadata.Reply;
 import ninebark.storagenode.RecoveryRecord;
 
 /**
@@ -53,10 +50,13 @@ record ExtractArchive(Backend backend) implements Operation {
   private static final String PREFIX = OPTION + "prefix";
   private static final String IGNORE_DIRECTORIES = OPTION + "ignore-dirs";
 
+  /** PAX records that begin with this are headers of the file's PUT. MinIO has defined them. */
+  private static final String HEADER_RECORD = "minio.metadata.";
+
   private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_.-]+");
 
   /** Number of small files that the index commits together. */
-  private static final int BATCH = ReplicaArchive.MAX_VERSIONS;
+  private static final int BATCH = 64;
 
   /** The largest archive that is kept in memory, which a full batch of small files fits into. */
   private static final int MAX_BUFFERED_BYTES = 2 << 20;
@@ -139,7 +139,7 @@ record ExtractArchive(Backend backend) implements Operation {
       throws IOException {
     for (var next = tar.next(); next.isPresent(); next = tar.next()) {
       var entry = next.get();
-      var name = isReplica(request) ? entry.name() : relative(entry.name());
+      var name = relative(entry.name());
       if (name.isEmpty() || (entry.isDirectory() && !withDirectories)) {
         continue;
       }
@@ -150,19 +150,13 @@ record ExtractArchive(Backend backend) implements Operation {
       if (batch.isFull() || batch.keys.contains(key)) {
         commit(batch);
       }
-      // A marker is authorized as a deletion, so its content must never be stored.
-      if (entry.length() <= Limits.INLINE_BYTES || isMarker(entry)) {
+      if (entry.length() <= Limits.INLINE_BYTES) {
         add(request, key, entry, tar.content(), batch);
       } else {
         commit(batch);
         put(request, key, entry, tar.content());
       }
     }
-  }
-
-  /** Returns true if another store sends the archive, which names versions exactly. */
-  private static boolean isReplica(S3Request request) {
-    return request.headers().has(ReplicaHeader.NAME);
   }
 
   /** Returns a name as a relative path: without the slash or dot that some archivers add. */
@@ -173,10 +167,7 @@ record ExtractArchive(Backend backend) implements Operation {
   /** Small files that are checked and only have to be committed. Threads: one. */
   private static final class Batch {
     private final Set<String> keys = new HashSet<>();
-    private final List<Checked<Reply.PutObject>> uploads = new ArrayList<>();
-
-    /** Delete markers of another store. */
-    private final List<Checked<Reply.ImportDeleteMarker>> markers = new ArrayList<>();
+    private final List<Checked> uploads = new ArrayList<>();
 
     boolean isFull() {
       return keys.size() == BATCH;
@@ -185,32 +176,15 @@ record ExtractArchive(Backend backend) implements Operation {
     void clear() {
       keys.clear();
       uploads.clear();
-      markers.clear();
     }
   }
 
-  private record Checked<R extends Reply>(S3Request file, Command<R> command) {}
-
-  /** Throws the error that matches a reply, if the command has failed. */
-  private interface Confirmation<R extends Reply> {
-    void require(S3Request file, R reply);
-  }
+  private record Checked(S3Request file, Command.PutObject command) {}
 
   /** Commits small files, all of them in one write of the index. */
   private void commit(Batch batch) throws IOException {
-    var uploads = List.copyOf(batch.uploads);
-    var markers = List.copyOf(batch.markers);
+    var files = List.copyOf(batch.uploads);
     batch.clear();
-    commit(
-        uploads,
-        (file, reply) -> {
-          var _ = PutObject.stored(file, reply);
-        });
-    commit(markers, DeleteObject::requireAdded);
-  }
-
-  private <R extends Reply> void commit(List<Checked<R>> files, Confirmation<R> confirmation)
-      throws IOException {
     if (files.isEmpty()) {
       return;
     }
@@ -218,7 +192,11 @@ record ExtractArchive(Backend backend) implements Operation {
     for (int i = 0; i < files.size(); i++) {
       var file = files.get(i).file();
       var reply = replies.get(i);
-      check(file, () -> confirmation.require(file, reply));
+      check(
+          file,
+          () -> {
+            var _ = PutObject.stored(file, reply);
+          });
     }
   }
 
@@ -232,10 +210,7 @@ record ExtractArchive(Backend backend) implements Operation {
     try {
       step.run();
     } catch (S3Exception refused) {
-      // This store may have the version already: after a failure, changes are sent again.
-      if (!isReplica(file) || refused.error() != S3Error.CONDITIONAL_REQUEST_CONFLICT) {
-        throw refused.with("Key", file.key().value());
-      }
+      throw refused.with("Key", file.key().value());
     }
   }
 
@@ -246,7 +221,7 @@ record ExtractArchive(Backend backend) implements Operation {
     check(
         file,
         () -> {
-          authorize(file, entry);
+          authorize(file);
           var _ = new PutObject(backend).handle(file);
         });
   }
@@ -259,19 +234,10 @@ record ExtractArchive(Backend backend) implements Operation {
     check(
         file,
         () -> {
-          authorize(file, entry);
-          if (isMarker(entry)) {
-            batch.markers.add(new Checked<>(file, new DeleteObject(backend).marker(file)));
-          } else {
-            var upload = new PutObject(backend).store(file);
-            batch.uploads.add(new Checked<>(file, upload.command()));
-          }
+          authorize(file);
+          batch.uploads.add(new Checked(file, new PutObject(backend).store(file).command()));
           batch.keys.add(name);
         });
-  }
-
-  private static boolean isMarker(TarReader.Entry entry) {
-    return entry.attributes().containsKey(ReplicaArchive.DELETE_MARKER);
   }
 
   /** Returns the request that stores a file. */
@@ -288,27 +254,23 @@ record ExtractArchive(Backend backend) implements Operation {
     }
   }
 
-  private void authorize(S3Request file, TarReader.Entry entry) throws IOException {
-    if (isReplica(file)) {
-      backend.authorizer().authorizeSender(file, ImportHeaders.ACTION);
-    }
-    var operation = isMarker(entry) ? S3Operation.DELETE_OBJECT : S3Operation.PUT_OBJECT;
+  private void authorize(S3Request file) throws IOException {
     var bucket = file.bucket().name().value();
     var _ =
         backend
             .authorizer()
-            .authorize(file, Access.as(operation, Optional.empty(), bucket, file.key()));
+            .authorize(
+                file, Access.as(S3Operation.PUT_OBJECT, Optional.empty(), bucket, file.key()));
   }
 
   /** Returns the headers of the archive's request that apply to each file, and the file's own. */
   private static Headers headers(S3Request request, TarReader.Entry entry) {
     var headers = Headers.builder();
     for (var each : entry.attributes().entrySet()) {
-      if (each.getKey().startsWith(ReplicaArchive.HEADER_RECORD)) {
-        var name =
-            each.getKey().substring(ReplicaArchive.HEADER_RECORD.length()).toLowerCase(Locale.ROOT);
+      if (each.getKey().startsWith(HEADER_RECORD)) {
+        var name = each.getKey().substring(HEADER_RECORD.length()).toLowerCase(Locale.ROOT);
         // An archive in an archive is stored as it is, so that nothing is extracted without end.
-        // The right to send replicas is that of the whole request.
+        // The right to send replicas is checked for whole requests only.
         if (name.equals(ObjectMetadata.EXTRACT)
             || name.equals(ReplicaHeader.NAME)
             || !HEADER_NAME.matcher(name).matches()
@@ -320,8 +282,7 @@ record ExtractArchive(Backend backend) implements Operation {
         headers.add(name, new String(bytes, StandardCharsets.ISO_8859_1));
       }
     }
-    for (var name :
-        List.of("x-amz-storage-class", "x-amz-tagging", "x-amz-acl", ReplicaHeader.NAME)) {
+    for (var name : List.of("x-amz-storage-class", "x-amz-tagging", "x-amz-acl")) {
       request.headers().first(name).ifPresent(value -> headers.add(name, value));
     }
     for (int i = 0; i < request.headers().count(); i++) {

@@ -204,6 +204,11 @@ record ObjectAnnotations(Backend backend) {
 
   private static String name(S3Request request) {
     var name = request.query().first("annotationName").orElse("");
+    checkName(name);
+    return name;
+  }
+
+  static void checkName(String name) {
     if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
       throw S3Error.ANNOTATION_NAME_TOO_LONG.exception();
     }
@@ -214,7 +219,6 @@ record ObjectAnnotations(Backend backend) {
         || name.chars().anyMatch(Character::isISOControl)) {
       throw S3Error.INVALID_ANNOTATION_NAME.exception();
     }
-    return name;
   }
 
   private static Optional<String> prefix(S3Request request) {
@@ -244,7 +248,7 @@ record ObjectAnnotations(Backend backend) {
     return precondition;
   }
 
-  private static void checkLength(long length) {
+  static void checkLength(long length) {
     if (length > MAX_BYTES) {
       throw S3Error.ENTITY_TOO_LARGE.with("ProposedSize", length).with("MaxSizeAllowed", MAX_BYTES);
     }

@@ -80,6 +80,7 @@ public final class Operations {
           case DELETE_OBJECTS -> new DeleteObjects(backend);
           case COPY_OBJECT -> new CopyObject(backend);
           case RESTORE_VERSIONS -> new RestoreVersions(backend);
+          case STORE_VERSIONS -> new StoreVersions(backend);
           case RESTORE_OBJECT -> new RestoreObject(backend);
           case RENAME_OBJECT -> new RenameObject(backend);
           case GET_OBJECT_ATTRIBUTES -> new GetObjectAttributes(backend);

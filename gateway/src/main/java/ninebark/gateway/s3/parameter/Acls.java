@@ -22,14 +22,14 @@ import ninebark.metadata.DocumentName;
 public record Acls(Backend backend) {
   /**
    * Returns the owner and the ACL of the object that this request writes, according to its headers
-   * and the bucket's Object Ownership. A copy from another store has those of the original.
+   * and the bucket's Object Ownership. A restored version belongs to the bucket's owner.
    *
    * @throws S3Exception {@code AccessControlListNotSupported} if the bucket has ACLs disabled, else
    *     {@code AccessDenied} if the caller may not set this ACL
    */
   public AccessControlList ofNewObject(S3Request request) throws IOException {
     if (isReplica(request)) {
-      return ImportHeaders.accessOf(request, backend);
+      return AccessControlList.ownerOnly(request.bucket().owner());
     }
     var bucket = request.bucket();
     var ownership = backend.documents().ownership(bucket);
@@ -108,7 +108,7 @@ public record Acls(Backend backend) {
             : AccessControlList.parse(body.orElseThrow());
     if (isReplica(request)) {
       // Was checked at the other store. Its owner may have no account here.
-      return acl.owner().equals(owner) ? acl : AccessControlList.ownerOnly(owner);
+      return new AccessControlList(owner, acl.grants());
     }
     if (!acl.owner().equals(owner)) {
       throw S3Error.ACCESS_DENIED.because("An ACL cannot change the owner.");

@@ -5,26 +5,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
-import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.protocol.digest.Sha256;
-import ninebark.gateway.protocol.document.AccessControlList;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
-import ninebark.metadata.Bucket;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ImportedVersion;
-import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 
 /**
- * The headers of requests that copy versions from another store: by a migration, or by replication,
- * whose right to do so is checked before. They carry what clients of S3 cannot choose: version id,
- * time, ETag and owner.
+ * The headers of requests that copy versions from another store: by a migration, or by the restore
+ * of a backup, whose right to do so is checked before. They carry what clients of S3 cannot choose:
+ * version id, time and ETag.
  *
  * @param etag the ETag of the object; empty to compute it from the body
  */
@@ -32,9 +28,6 @@ public record ImportHeaders(ImportedVersion version, Optional<ETag> etag) {
   public static final String VERSION_ID = "x-amz-ninebark-version-id";
   public static final String LAST_MODIFIED = "x-amz-ninebark-last-modified";
   public static final String ETAG = "x-amz-ninebark-etag";
-
-  /** The account that owns the object; without the header, it is the bucket's owner. */
-  private static final String OWNER = "x-amz-ninebark-owner";
 
   /** The right to send these headers; only policies of the principal can grant it. */
   public static final String ACTION = "ninebark:ImportVersions";
@@ -68,46 +61,22 @@ public record ImportHeaders(ImportedVersion version, Optional<ETag> etag) {
     return Optional.of(new ImportHeaders(version, etag.map(ImportHeaders::etag)));
   }
 
-  /** Returns the headers that give a copy the owner and the ACL of an object. */
-  public static Headers access(Bucket bucket, ObjectInfo object) {
-    var owner = object.owner();
-    return object.grants().isEmpty() && owner.equals(bucket.owner())
-        ? Headers.EMPTY
-        : Headers.builder()
-            .add(OWNER, owner.value())
-            .build()
-            .and(new AccessControlList(owner, object.grants()).headers());
-  }
-
-  /**
-   * Returns the owner and the ACL of a copy. They are stored as they are, also if ACLs are disabled
-   * here. An account that this store does not have can own nothing.
-   */
-  static AccessControlList accessOf(S3Request request, Backend backend) {
-    var bucketOwner = request.bucket().owner();
-    return request
-        .headers()
-        .first(OWNER)
-        .flatMap(id -> backend.accounts().named(id))
-        .map(
-            owner ->
-                AccessControlList.ofHeaders(
-                    request.headers(), AccessControlList.Resource.OBJECT, owner.id(), bucketOwner))
-        .orElseGet(() -> AccessControlList.ownerOnly(bucketOwner));
-  }
-
   private static VersionId id(S3Request request, String text) {
     if (!(RequestedVersion.parse(text, VERSION_ID) instanceof VersionSelector.Exactly(var id))) {
       throw new IllegalStateException("a version id selects one version");
     }
     if (!id.equals(VersionId.NULL) && request.bucket().versioning() == Versioning.OFF) {
-      throw S3Error.INVALID_BUCKET_STATE.because(
-          "The bucket needs versioning for a version with an id");
+      throw needsVersioning();
     }
     return id;
   }
 
-  private static ETag etag(String text) {
+  static S3Exception needsVersioning() {
+    return S3Error.INVALID_BUCKET_STATE.because(
+        "The bucket needs versioning for a version with an id");
+  }
+
+  static ETag etag(String text) {
     if (text.isEmpty()
         || text.length() > MAX_ETAG_LENGTH
         || !text.chars().allMatch(c -> c > ' ' && c < 0x7f && c != '"')) {

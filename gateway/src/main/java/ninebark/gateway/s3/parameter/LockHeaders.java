@@ -25,6 +25,8 @@ public final class LockHeaders {
   private static final String HOLD = "x-amz-object-lock-legal-hold";
   private static final String BYPASS = "x-amz-bypass-governance-retention";
 
+  static final String BYPASS_ACTION = "s3:BypassGovernanceRetention";
+
   private LockHeaders() {}
 
   /** Returns the lock that a request sets on a new version, after authorizing it. */
@@ -93,7 +95,7 @@ public final class LockHeaders {
   public static boolean bypassesGovernance(S3Request request, Backend backend) throws IOException {
     boolean bypass = requestsBypass(request);
     if (bypass) {
-      backend.authorizer().authorize(request, "s3:BypassGovernanceRetention");
+      backend.authorizer().authorize(request, BYPASS_ACTION);
     }
     return bypass;
   }

@@ -114,6 +114,12 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
     };
   }
 
+  /** Returns the encryption of a version of another site, whatever the bucket's default is. */
+  static ObjectEncryption ofReplica(S3Request request, Backend backend, Optional<String> kmsKey)
+      throws IOException {
+    return kmsKey.isPresent() ? ofKms(request, backend, kmsKey.get()) : STORE;
+  }
+
   private static ObjectEncryption ofKms(S3Request request, Backend backend, String requested)
       throws IOException {
     var key = backend.kmsKeys().forWriting(request, requested);

@@ -50,8 +50,13 @@ public final class ObjectMetadata {
     return name.startsWith(META) && !name.equals(EXTRACT) && NAME.matcher(name).matches();
   }
 
+  /** Returns true for the name of a header that clients set and get back. */
+  public static boolean isMetadata(String name) {
+    return isUserMetadata(name) || SYSTEM.contains(name) || name.equals(REDIRECT);
+  }
+
   /** Returns false for a stored header that earlier builds accepted as user metadata. */
-  static boolean canBeSent(Header stored) {
+  private static boolean canBeSent(Header stored) {
     return !stored.name().startsWith(META) || isUserMetadata(stored.name());
   }
 

@@ -93,10 +93,16 @@ public final class ObjectTags {
       tag.only("Key", "Value");
       tags.add(new Tag(tag.required("Key"), tag.required("Value")));
     }
+    validate(tags);
+    return List.copyOf(tags);
+  }
+
+  /** Refuses tags that exceed S3's limits. */
+  static void validate(List<Tag> tags) {
     if (hasDuplicate(tags)) {
       throw S3Error.INVALID_TAG.because("Cannot provide multiple Tags with the same key");
     }
-    return validated(tags);
+    var _ = validated(tags);
   }
 
   private static boolean hasDuplicate(List<Tag> tags) {

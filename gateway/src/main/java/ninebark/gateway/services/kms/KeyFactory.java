@@ -1,5 +1,6 @@
 package ninebark.gateway.services.kms;
 
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Base64;
@@ -21,8 +22,12 @@ record KeyFactory(SecretBox secrets, String region) {
 
   /** Returns a new key with the default policy. */
   KmsKey create(String account, Instant now) {
+    return create(account, UUID.randomUUID(), now);
+  }
+
+  private KmsKey create(String account, UUID id, Instant now) {
     var key = new KmsKey();
-    key.name = UUID.randomUUID().toString();
+    key.name = id.toString();
     key.arn = arn(account, "key/" + key.name);
     key.created = now;
     key.policy = defaultPolicy(account);
@@ -31,9 +36,13 @@ record KeyFactory(SecretBox secrets, String region) {
     return key;
   }
 
-  /** Returns a new key with which S3 encrypts if a request names none. */
+  /**
+   * Returns a new key with which S3 encrypts if a request names none. Its id depends only on the
+   * account, so it is the same at both sites. Its secrets are random.
+   */
   KmsKey createForS3(String account, Instant now) {
-    var key = create(account, now);
+    var name = (account + "/" + ObjectKeys.S3_ALIAS).getBytes(StandardCharsets.UTF_8);
+    var key = create(account, UUID.nameUUIDFromBytes(name), now);
     key.managed = true;
     key.description = "Default key that protects my S3 objects when no other key is defined";
     key.policy = s3Policy(account);

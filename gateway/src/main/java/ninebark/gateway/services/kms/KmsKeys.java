@@ -20,6 +20,8 @@ import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.condition.ConditionSource;
@@ -70,7 +72,19 @@ public final class KmsKeys implements ObjectKeys {
     return authorized(request, arn, "kms:Decrypt");
   }
 
-  /** Returns the name of a key in other stores, each of which has a default key of its own. */
+  @Override
+  public EncryptionKey forReading(AccountId reader, String arn) throws IOException {
+    var _ = identities.refresh();
+    var account =
+        identities.accounts().named(reader.value()).orElseThrow(S3Error.ACCESS_DENIED::exception);
+    var root = new Principal.Authenticated(reader, account.displayName(), "", account.rootUser());
+    return authorized(
+        ConditionSource.withoutBucket(root, Headers.EMPTY, RequestOrigin.NOT_SENT, Instant.now()),
+        arn,
+        "kms:Decrypt");
+  }
+
+  /** Returns the name of a key in other stores, each of which creates its default key itself. */
   public String nameElsewhere(String arn) {
     boolean isDefault =
         KeyName.parse(arn, "")
@@ -81,6 +95,15 @@ public final class KmsKeys implements ObjectKeys {
   }
 
   private EncryptionKey authorized(S3Request request, String requested, String action)
+      throws IOException {
+    return authorized(
+        ConditionSource.withoutBucket(
+            request.principal(), request.headers(), request.origin(), request.now()),
+        requested,
+        action);
+  }
+
+  private EncryptionKey authorized(ConditionSource request, String requested, String action)
       throws IOException {
     if (request.principal() instanceof Principal.Anonymous) {
       throw S3Error.ACCESS_DENIED.because("Requests for objects with a KMS key must be signed.");
@@ -174,11 +197,8 @@ public final class KmsKeys implements ObjectKeys {
     return new EncryptionKey(key.arn, factory.open(key.sealedObjectSecret));
   }
 
-  private void authorize(S3Request request, KmsKey key, String action) {
-    var global =
-        new RequestConditionValues(
-            ConditionSource.withoutBucket(
-                request.principal(), request.headers(), request.origin(), request.now()));
+  private void authorize(ConditionSource request, KmsKey key, String action) {
+    var global = new RequestConditionValues(request);
     var own =
         Map.of(
             "kms:viaservice", factory.s3Service(),

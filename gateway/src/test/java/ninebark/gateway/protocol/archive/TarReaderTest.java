@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.zip.CRC32;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.ByteSource;
+import ninebark.storagenode.fixture.TarWriter;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -7,27 +7,30 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import ninebark.erasure.Scheme;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
+import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.events.feed.ResyncSteps;
-import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
@@ -50,6 +53,9 @@ import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.FairSemaphore;
+import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.Stripes;
+import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.fixture.Pace;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
@@ -61,6 +67,9 @@ class BucketReplicaTest {
   private static final ObjectKey KEY = new ObjectKey("k");
 
   private final MemoryIndex index = new MemoryIndex();
+  private final MemoryStripes stripes = new MemoryStripes(1 << 20);
+  private final DataCipher cipher = new DataCipher(new byte[32]);
+  private final AtomicLong readBytes = new AtomicLong();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final ReplicationProgress.Count count =
       new ReplicationProgress(Instant.EPOCH, List::of).of(new BucketId(1), "any");
@@ -71,32 +80,43 @@ class BucketReplicaTest {
 
   private ResyncSteps steps = new ResyncSteps(Duration.ofHours(1));
 
-  /** Both stores. While a copy arrives, a client deletes its version. */
+  /** The target. While a copy arrives, a client deletes its version. */
   private void serve(HttpExchange exchange, VersionId version) throws IOException {
     requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
-    exchange.getRequestBody().readAllBytes();
-    if (exchange.getRequestMethod().equals("GET")) {
-      exchange.getResponseHeaders().add("ETag", "\"e\"");
-      exchange.sendResponseHeaders(200, 1);
-      exchange.getResponseBody().write('x');
-    } else {
-      index.submit(
-          new Command.DeleteObject(
-              bucket.id(), KEY, new VersionSelector.Exactly(version), Precondition.NONE, false));
-      // The target is slow.
-      Pace.pause(Duration.ofMillis(200));
-      exchange.sendResponseHeaders(200, -1);
-    }
-    exchange.close();
+    index.submit(
+        new Command.DeleteObject(
+            bucket.id(), KEY, new VersionSelector.Exactly(version), Precondition.NONE, false));
+    // The target is slow.
+    Pace.pause(Duration.ofMillis(200));
+    confirm(exchange, 1);
   }
 
-  private VersionId put(int length) {
+  private static void confirm(HttpExchange exchange, int storedCount) throws IOException {
+    try (exchange) {
+      exchange.getRequestBody().readAllBytes();
+      exchange.sendResponseHeaders(200, 0);
+      var result = "<Result><Stored>%d</Stored></Result>".formatted(storedCount);
+      exchange.getResponseBody().write(result.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private VersionId put(int length) throws IOException {
     index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
-    var content = new Content.Inline(new byte[length]);
     var object =
-        new NewObject(new ETag("e"), length, "STANDARD", OWNER, List.of(), List.of(), content);
+        new NewObject(
+            new ETag("e"), length, "STANDARD", OWNER, List.of(), List.of(), store(length));
     var put = new Command.PutObject(bucket.id(), KEY, object, Precondition.NONE);
     return ((Reply.PutObject.Stored) index.submit(put)).version().orElseThrow();
+  }
+
+  private Content store(int length) throws IOException {
+    if (length == 1) {
+      return new Content.Inline(cipher.encrypt(new byte[length]));
+    }
+    try (var writer = stripes.write(new StripeOwner(1, KEY.value(), 1, 0), Scheme.rs(6, 2))) {
+      writer.write(ByteBuffer.allocate(length));
+      return new Content.Striped(writer.finish());
+    }
   }
 
   /** Another process may have copied the deletion before. */
@@ -112,35 +132,60 @@ class BucketReplicaTest {
   /** Otherwise the many copies to a distant site would need more memory than a server has. */
   @Test
   void an_object_is_sent_while_it_is_read_unless_it_is_small() throws Exception {
-    int half = 100_000;
-    var hasArrived =
-        new CompletableFuture<Boolean>().completeOnTimeout(false, 20, TimeUnit.SECONDS);
+    var readBeforeArrival = new AtomicLong(Long.MAX_VALUE);
+    int length = 48 << 20;
 
     copy(
-        put(2 * half),
+        put(length),
         exchange -> {
-          try (exchange) {
-            if (exchange.getRequestMethod().equals("GET")) {
-              exchange
-                  .getResponseHeaders()
-                  .add("content-range", "bytes 0-%d/%d".formatted(2 * half - 1, 2 * half));
-              exchange.sendResponseHeaders(
-                  exchange.getRequestHeaders().containsKey("range") ? 206 : 200, 2 * half);
-              exchange.getResponseBody().write(new byte[half]);
-              exchange.getResponseBody().flush();
-              var _ = hasArrived.join();
-              exchange.getResponseBody().write(new byte[half]);
-            } else {
-              if (exchange.getRequestBody().read() >= 0) {
-                hasArrived.complete(true);
-              }
-              exchange.getRequestBody().readAllBytes();
-              exchange.sendResponseHeaders(200, -1);
-            }
+          boolean hasBytes =
+              Long.parseLong(exchange.getRequestHeaders().getFirst("content-length")) > length;
+          if (hasBytes && exchange.getRequestBody().read() >= 0) {
+            readBeforeArrival.set(readBytes.get());
           }
+          confirm(exchange, hasBytes ? 1 : 0);
         });
 
-    assertThat(hasArrived).isCompletedWithValue(true);
+    assertThat(readBeforeArrival).hasValueLessThan(length / 2);
+    assertThat(readBytes).hasValue(length);
+  }
+
+  @Test
+  void a_large_object_that_the_target_has_is_not_read() throws Exception {
+    copy(put(1 << 20), exchange -> confirm(exchange, 1));
+
+    assertThat(readBytes).hasValue(0);
+  }
+
+  @Test
+  void a_version_that_cannot_be_read_is_failed_and_retried_alone() throws Exception {
+    var change = change(Change.Kind.COMPLETE_UPLOAD, put(100_000));
+    stripes.readFailure = Optional.of(new IOException("too few shards"));
+
+    with(
+        exchange -> confirm(exchange, 1),
+        replica -> {
+          assertThatThrownBy(() -> replica.receiveAll(List.of(change)))
+              .isInstanceOf(ChangeRefusedException.class)
+              .hasMessageContaining("too few shards");
+          assertThat(count.refused().sum()).isEqualTo(1);
+
+          stripes.readFailure = Optional.empty();
+          assertThat(replica.receiveAll(List.of(change))).isEqualTo(1);
+          assertThat(count.refused().sum()).isZero();
+        });
+  }
+
+  /** Returns the stripes, and counts the bytes that are requested from them. */
+  private Stripes counted() {
+    return (Stripes)
+        Proxy.newProxyInstance(
+            Stripes.class.getClassLoader(),
+            new Class<?>[] {Stripes.class},
+            (_, method, arguments) -> {
+              readBytes.addAndGet(method.getName().equals("read") ? (long) arguments[2] : 0);
+              return method.invoke(stripes, arguments);
+            });
   }
 
   private static Change change(Change.Kind kind, VersionId version) {
@@ -264,7 +309,8 @@ class BucketReplicaTest {
   /** Both stores. Each lists versions, and refuses all other requests. */
   private static void listAndRefuse(HttpExchange exchange, String versions) throws IOException {
     try (exchange) {
-      if (!exchange.getRequestURI().toString().contains("versions=")) {
+      if (!exchange.getRequestMethod().equals("GET")
+          || !exchange.getRequestURI().toString().contains("versions=")) {
         exchange.sendResponseHeaders(403, -1);
         return;
       }
@@ -306,10 +352,10 @@ class BucketReplicaTest {
               bucket,
               target,
               new ReplicationDocument(List.of(rule)),
-              _ -> Headers.EMPTY,
+              name -> name,
               store,
               store,
-              new DataCipher(new byte[32]),
+              new StoredBytes(counted(), cipher, null),
               count,
               1,
               new FairSemaphore(1 << 20),

@@ -1,0 +1,62 @@
+package ninebark.gateway.s3.operation;
+
+import java.io.IOException;
+import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.http.message.ByteSource;
+import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.replica.ReplicaFormat;
+import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.s3.S3Request;
+import ninebark.gateway.s3.S3Response;
+import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.backend.BodySlices;
+import ninebark.gateway.s3.backend.RequestDocument;
+
+/**
+ * POST /bucket?store-versions: another site sends versions as its index has them, in {@link
+ * ReplicaFormat}. The response counts the records that this store has now. It is idempotent.
+ */
+record StoreVersions(Backend backend) implements Operation {
+  private static final String RESULT = "StoreVersionsResult";
+
+  @Override
+  public S3Response handle(S3Request request) throws IOException {
+    // Each record is authorized, but strangers are refused before their body is read.
+    if (!request.principal().account().equals(request.bucket().owner())) {
+      throw S3Error.ACCESS_DENIED.exception();
+    }
+    if (!ReplicaHeader.isFromSite(request.headers())) {
+      throw S3Error.INVALID_REQUEST.because("Only the replication of another site sends versions.");
+    }
+    var body = new BodySlices(verified(request));
+    var head = body.read(ReplicaFormat.HEAD_BYTES);
+    int restBytes = ReplicaFormat.restBytes(head);
+    request.memory().reserveBody(restBytes);
+    var rest = body.read(restBytes);
+    request.memory().reserveTree(restBytes);
+    var records = ReplicaFormat.decode(head, rest, request.headers());
+    var writer = new ReplicaWriter(backend, request, body, records.hasBytes());
+    for (var each : records.all()) {
+      try {
+        writer.write(each);
+      } catch (S3Exception refused) {
+        // A source that is still sending would see a broken connection instead of the reason.
+        body.skipRest();
+        throw refused.with("Key", each.name().key().value());
+      }
+    }
+    if (!body.isLast()) {
+      throw ReplicaFormat.invalid("found more bytes than they describe");
+    }
+    return S3Response.xml(
+        XmlWriter.document(RESULT, 256).text(ReplicaFormat.STORED, writer.finish()).close(RESULT));
+  }
+
+  /** A body that the signature covers is verified before any record is used. */
+  private ByteSource verified(S3Request request) throws IOException {
+    return request.payload().signedSha256().isPresent()
+        ? ByteSource.of(RequestDocument.verified(request, backend))
+        : request.payload().source();
+  }
+}
