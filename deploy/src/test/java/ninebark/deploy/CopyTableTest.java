@@ -1,0 +1,314 @@
+package ninebark.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import ninebark.deploy.admin.replicate.ReplicateCommand;
+import ninebark.gateway.client.AdminConnection;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.http.message.Headers;
+import ninebark.metadata.Command;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Reply;
+import ninebark.storagenode.fixture.Waiting;
+import ninebark.storagenode.trust.ClusterAuthority;
+import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Moves each of the {@link KindsOfVersions} in each way, over HTTPS and with a restart. S3 must
+ * show the same afterwards, except for exactly the differences that {@code COPIES.md} lists.
+ */
+@Tag("gate")
+class CopyTableTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Path DOCUMENT = Path.of("docs/reference/COPIES.md");
+  private static final Pattern QUOTED = Pattern.compile("`([^`]+)`");
+  private static final String CLASSES =
+      "classes: {%s: {compression: zstd}}\n".formatted(KindsOfVersions.COMPRESSING_CLASS);
+
+  private static final String BUCKET = "table";
+
+  /** Bytes after which the link to the second site breaks: in the middle of a large object. */
+  private static final int CUT_BYTES = 4 << 20;
+
+  @TempDir private Path folder;
+  private final List<Site> sites = new ArrayList<>();
+  private String tls;
+  private Site first;
+  private String kmsKey;
+
+  /** A store with HTTPS, whose address stays the same after a restart. */
+  private final class Site {
+    final Path data;
+    final NetworkLink link;
+    final S3Client client;
+    TestStore store;
+
+    Site(String name, String yaml) throws Exception {
+      data = folder.resolve(name);
+      store = TestStore.start(data, tls + yaml);
+      link = new NetworkLink(store.endpoint());
+      // On this machine, clients follow the redirect to HTTPS and accept the certificate.
+      client = new S3Client(link.address(), ROOT, Optional.empty());
+      sites.add(this);
+    }
+
+    void restart(String yaml) throws Exception {
+      store.close();
+      start(yaml);
+    }
+
+    void start(String yaml) throws Exception {
+      store = TestStore.start(data, tls + yaml);
+      link.leadTo(store.endpoint());
+    }
+
+    BucketFacts facts(String bucket) throws Exception {
+      return BucketFacts.of(client, bucket);
+    }
+
+    KindsOfVersions versions(String bucket) {
+      return new KindsOfVersions(client, bucket, kmsKey);
+    }
+  }
+
+  private static final ClientKey ROOT =
+      new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
+
+  @BeforeEach
+  void issueCertificate() throws Exception {
+    var now = Instant.now();
+    var issued =
+        ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now)
+            .issue(
+                folder,
+                "store",
+                Set.of(ProcessRole.GATEWAY),
+                List.of("localhost"),
+                Duration.ofDays(99),
+                now);
+    tls =
+        "tls: [{certificate: \"%s\", key: \"%s\"}]\n".formatted(issued.certificate(), issued.key());
+  }
+
+  private void startFirst() throws Exception {
+    first = new Site("first", CLASSES);
+    kmsKey = createKmsKey(first.link.address());
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    for (var site : sites) {
+      site.client.close();
+      site.link.close();
+      site.store.close();
+    }
+  }
+
+  private static String createKmsKey(URI endpoint) throws Exception {
+    var headers =
+        KindsOfVersions.headers(
+            "x-amz-target", "TrentService.CreateKey", "content-type", "application/x-amz-json-1.1");
+    try (var connection = AdminConnection.open(endpoint, Optional.empty())) {
+      var response =
+          connection.send(
+              at -> ROOT.request("kms", "POST", at.resolve("/"), headers, "{}".getBytes(UTF_8)),
+              TIMEOUT,
+              BodyHandlers.ofString());
+      return JsonMapper.shared()
+          .readTree(response.body())
+          .requiredAt("/KeyMetadata/Arn")
+          .asString();
+    }
+  }
+
+  /**
+   * A documented difference.
+   *
+   * @param kind empty for any
+   */
+  private record Listed(Optional<String> kind, String fact) {
+    boolean covers(BucketFacts.Difference difference) {
+      return fact.equals(difference.fact()) && kind.stream().allMatch(difference.kind()::equals);
+    }
+  }
+
+  /** Returns the differences that the document lists for a way. */
+  private static List<Listed> listed(String way) throws IOException {
+    var listed = new ArrayList<Listed>();
+    for (var line : Files.readAllLines(DOCUMENT)) {
+      var cells = line.split("\\|", -1);
+      if (cells.length > 4 && cells[1].strip().replace("`", "").equals(way)) {
+        for (var fact : quoted(cells[3])) {
+          quoted(cells[2]).forEach(kind -> listed.add(new Listed(Optional.of(kind), fact)));
+          if (quoted(cells[2]).isEmpty()) {
+            listed.add(new Listed(Optional.empty(), fact));
+          }
+        }
+      }
+    }
+    return listed;
+  }
+
+  private static List<String> quoted(String cell) {
+    return QUOTED.matcher(cell).results().map(found -> found.group(1)).toList();
+  }
+
+  private static void assertAsDocumented(String way, BucketFacts before, BucketFacts after)
+      throws IOException {
+    var found = before.differences(after);
+    var listed = listed(way);
+    assertThat(found)
+        .as("%s: differences that %s does not list", way, DOCUMENT)
+        .filteredOn(each -> listed.stream().noneMatch(line -> line.covers(each)))
+        .isEmpty();
+    assertThat(listed)
+        .as("%s: lines of %s without a difference", way, DOCUMENT)
+        .filteredOn(line -> found.stream().noneMatch(line::covers))
+        .isEmpty();
+  }
+
+  private static Map<String, String> environment() {
+    var environment = new HashMap<>(TestStore.KEYS);
+    environment.put("AWS_ACCESS_KEY_ID", StoreProcess.ACCESS_KEY);
+    environment.put("AWS_SECRET_ACCESS_KEY", StoreProcess.SECRET_KEY);
+    return environment;
+  }
+
+  private void replicate(String... arguments) {
+    var all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--admin", first.store.admin()));
+    assertThat(CommandOutput.withExitCode(new ReplicateCommand(environment()), all))
+        .startsWith("0 ");
+  }
+
+  /** Waits until the second site has all versions but the one with a client's key. */
+  private void awaitVersions(Site second, String bucket) throws Exception {
+    var expected = new ArrayList<>(BucketFacts.list(first.client, bucket));
+    expected.removeIf(version -> version.key().equals(KindsOfVersions.CUSTOMER_KEY));
+    Waiting.awaitAsserted(
+        TIMEOUT,
+        () -> {
+          var missing = new ArrayList<>(expected);
+          missing.removeAll(BucketFacts.list(second.client, bucket));
+          assertThat(missing).as("missing in bucket %s", bucket).isEmpty();
+        });
+  }
+
+  private void awaitReplicas(Site second, String bucket) throws Exception {
+    var originals = first.facts(bucket);
+    awaitVersions(second, bucket);
+    Waiting.awaitAsserted(
+        TIMEOUT, () -> assertAsDocumented("second site", originals, second.facts(bucket)));
+  }
+
+  /** Restarts both sites as soon as the link between them is cut. */
+  private void restartWhenCut(NetworkLink link, Site second) throws Exception {
+    Await.await(TIMEOUT, link::isCut);
+    first.store.close();
+    second.restart(CLASSES);
+    link.leadTo(second.store.endpoint());
+    link.repair();
+    first.start(CLASSES);
+  }
+
+  @Test
+  void a_second_site_gets_each_kind_by_a_first_copy_live_and_by_a_resync() throws Exception {
+    startFirst();
+    var second = new Site("second", CLASSES);
+    try (var link = new NetworkLink(second.store.endpoint())) {
+      var live = first.versions("live").create();
+      var resynced = first.versions("resync").create();
+      replicate("start", "--to", link.address().toString());
+      Await.await(TIMEOUT, () -> BucketFacts.list(second.client, "live").size() == 2);
+
+      link.cutAfter(CUT_BYTES);
+      live.write().change();
+      resynced.write();
+      restartWhenCut(link, second);
+      awaitReplicas(second, "live");
+      awaitVersions(second, "resync");
+
+      replicate("stop");
+      resynced.change();
+      lose(second, "resync", "multipart", "in the index", "archived", "a//b", "annotated");
+      first.versions("first").create().write().change();
+      link.cutAfter(CUT_BYTES);
+      replicate("start", "--to", link.address().toString());
+      restartWhenCut(link, second);
+      awaitReplicas(second, "first");
+      awaitReplicas(second, "resync");
+    }
+    for (var key : List.of("archived", "GLACIER", "restored")) {
+      first.versions("live").restore(key);
+      second.versions("live").restore(key);
+      assertThat(read(second, "live", key)).isEqualTo(read(first, "live", key));
+    }
+    assertThat(second.client.document("/first?uploads=").all("Upload")).isEmpty();
+  }
+
+  @Test
+  void a_split_of_the_index_keeps_each_kind() throws Exception {
+    var data = folder.resolve("cluster");
+    BucketFacts before;
+    try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
+        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
+      new KindsOfVersions(client, BUCKET, createKmsKey(endpoint(cluster)))
+          .create()
+          .write()
+          .change();
+      before = BucketFacts.of(client, BUCKET);
+      // Each kind moves to the new partition.
+      var from =
+          new KeyPosition(cluster.index.findBucket(BUCKET).orElseThrow().id(), ObjectKey.LOWEST);
+      var split =
+          new Command.SplitPartition(from, UUID.randomUUID(), cluster.replicas.group().replicas());
+      assertThat(cluster.index.submit(split)).isInstanceOf(Reply.SplitPartition.Split.class);
+    }
+    try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
+        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
+      assertAsDocumented("split of the index", before, BucketFacts.of(client, BUCKET));
+    }
+  }
+
+  private static URI endpoint(TestCluster cluster) {
+    return URI.create("http://127.0.0.1:" + cluster.gateway.address().getPort());
+  }
+
+  private static byte[] read(Site site, String bucket, String key) throws Exception {
+    return site.client.send("GET", S3Client.path(bucket, key), Headers.EMPTY, new byte[0]);
+  }
+
+  /** Deletes the versions of some keys for good. */
+  private static void lose(Site site, String bucket, String... keys) throws Exception {
+    for (var version : BucketFacts.list(site.client, bucket)) {
+      if (List.of(keys).contains(version.key())) {
+        var target = S3Client.path(bucket, version.key()) + "?versionId=" + version.id();
+        var _ = site.client.send("DELETE", target, Headers.EMPTY, new byte[0]);
+      }
+    }
+  }
+}
