@@ -225,6 +225,26 @@ groups:
             If this store is lost now, these changes are lost. They are kept and copied later. Run 'ninebark status' to see
             which store does not accept them, and why.
 
+      - alert: NinebarkReplicationIncomplete
+        expr: max by (job, direction) (ninebark_replication_missing_versions{job=~"ninebark.*"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} versions are missing in its {{ $labels.direction }} replication"
+          description: >-
+            They exist only at the source, and are retried automatically. Run 'ninebark replicate missing' at either site to
+            see which ones, and why.
+
+      - alert: NinebarkReplicationUnverified
+        expr: max by (job, direction) (ninebark_replication_unverified_sites{job=~"ninebark.*"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: its {{ $labels.direction }} replication is not verified"
+          description: >-
+            The target is being filled, has lost versions, or hears nothing from its source. Run 'ninebark status' to see
+            which site it is, and when both were last equal.
+
       - alert: NinebarkQuotaAlmostUsed
         expr: max by (job, scope, name) (ninebark_quota_used_ratio{job=~"ninebark.*"}) > 0.9
         for: 5m

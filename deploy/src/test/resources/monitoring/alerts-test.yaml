@@ -52,6 +52,10 @@ tests:
       - {series: 'ninebark_notifications_delay_seconds{job="ninebark-good", instance="a"}', values: "200x90"}
       - {series: 'ninebark_replication_delay_seconds{job="ninebark-bad", instance="a"}', values: "400x90"}
       - {series: 'ninebark_replication_delay_seconds{job="ninebark-good", instance="a"}', values: "200x90"}
+      - {series: 'ninebark_replication_missing_versions{job="ninebark-bad", instance="a", direction="incoming"}', values: "1x90"}
+      - {series: 'ninebark_replication_missing_versions{job="ninebark-good", instance="a", direction="incoming"}', values: "0x90"}
+      - {series: 'ninebark_replication_unverified_sites{job="ninebark-bad", instance="a", direction="incoming"}', values: "1x90"}
+      - {series: 'ninebark_replication_unverified_sites{job="ninebark-good", instance="a", direction="incoming"}', values: "0x90"}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 85m
@@ -73,4 +77,6 @@ tests:
           - {labels: '{alertname="NinebarkSlow", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkNotificationsLate", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkReplicationLate", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkReplicationIncomplete", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkReplicationUnverified", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkQuotaAlmostUsed", job="ninebark-bad"}', value: 1}

@@ -103,7 +103,7 @@ class HostileCopiesTest {
     here.putObject(r -> r.bucket(BUCKET).key("next"), RequestBody.fromString("x"));
 
     Await.await(TIMEOUT, () -> status("next") == ReplicationStatus.COMPLETED);
-    assertThat(status("wide")).isEqualTo(ReplicationStatus.FAILED);
+    Await.await(TIMEOUT, () -> status("wide") == ReplicationStatus.FAILED);
     Await.await(TIMEOUT, () -> exists(BUCKET, "wide"));
     assertThat(there.headObject(r -> r.bucket(BUCKET).key("wide")).metadata())
         .isEqualTo(here.headObject(r -> r.bucket(BUCKET).key("wide")).metadata());

@@ -194,8 +194,8 @@ class ReplicationTest {
     awaitEqual();
     assertThat(versions(source)).hasSizeGreaterThan(300);
     source.createBucket(r -> r.bucket("later"));
-    assertThat(replicate(first, "status"))
-        .contains(BUCKET, "127.0.0.1-", " ok", "Not replicated: later.");
+    Await.await(TIMEOUT, () -> replicate(first, "status").contains(" ok"));
+    assertThat(replicate(first, "status")).contains(BUCKET, "127.0.0.1-", "Not replicated: later.");
   }
 
   private static void write(S3Client s3, long seed, AtomicInteger written) {
@@ -823,7 +823,8 @@ class ReplicationTest {
     try (var anna = second.client(key.accessKeyId(), key.secret())) {
       Await.await(TIMEOUT, () -> canList(anna));
       Await.await(
-          TIMEOUT, () -> replicate(first, "status").matches("(?s).*users and rights.* 0 s +ok.*"));
+          TIMEOUT,
+          () -> replicate(first, "status").matches("(?s).*users and rights.* 0 s +- +ok.*"));
       toSecond.cut();
       user("disable", "anna");
       Await.await(TIMEOUT, () -> replicate(first, "status").contains("fails: "));

@@ -385,7 +385,7 @@ record RequestAuthorizer(
             source,
             action,
             Optional.of(bucket.name().value()),
-            Optional.of(request.key().value()),
+            Optional.of(request.objectKey().map(ObjectKey::value).orElse("")),
             Optional.empty(),
             UnaryOperator.identity());
     var own =

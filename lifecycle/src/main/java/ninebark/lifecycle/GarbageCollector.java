@@ -17,6 +17,7 @@ import ninebark.metadata.Garbage;
 import ninebark.metadata.GarbageId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Tombstone;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -107,8 +108,11 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
           new Pass("unfinished renames", this::finishTransfers),
           new Pass("garbage collection", this::eraseGarbage),
           new Pass("garbage collection", this::deleteCompletedUploads),
+          new Pass("garbage collection", this::deleteTombstones),
           new Pass("GC watermark", this::raiseGcWatermark));
   private final Pass earlyPass = new Pass("garbage collection", this::eraseEarly);
+
+  private Instant tombstonesDeleted = Instant.EPOCH;
 
   /** Time at which all passes are due again. */
   private long dueNanos = System.nanoTime();
@@ -296,6 +300,22 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   /** Finishes what gateways left that ended during a rename between partitions of the index. */
   private long finishTransfers() throws IOException {
     index.finishTransfers(clock.millis() - TRANSFER_AGE.toMillis());
+    return 0;
+  }
+
+  /** Deletes old tombstones. That reads all of them, so it is done once a day. */
+  long deleteTombstones() throws IOException {
+    var now = clock.instant();
+    if (now.isAfter(tombstonesDeleted.plus(Duration.ofDays(1)))) {
+      long before = now.minus(Tombstone.KEPT_FOR).toEpochMilli();
+      for (var partition : index.partitions()) {
+        var after = Optional.<Tombstone.Position>empty();
+        do {
+          after = partition.submit(new Command.ForgetTombstones(before, after)).resumeAfter();
+        } while (after.isPresent() && !Thread.currentThread().isInterrupted());
+      }
+      tombstonesDeleted = now;
+    }
     return 0;
   }
 

@@ -252,7 +252,7 @@ public sealed interface Command<R extends Reply> {
     }
   }
 
-  /** Replaces the report of the same name. */
+  /** Replaces the report of the same name. An empty text removes it. */
   record SaveReport(Report report) implements Root<Reply.Done> {}
 
   /** Removes garbage rows whose extents have been erased. */
@@ -281,6 +281,14 @@ public sealed interface Command<R extends Reply> {
   /** Removes one partition's saved replies of uploads completed at or before this moment. */
   record ForgetCompletedUploads(long beforeMillis, int limit)
       implements Root<Reply.ForgetCompletedUploads> {}
+
+  /**
+   * Removes some of one partition's tombstones from at or before this moment.
+   *
+   * @param after empty at first, then as in the last reply
+   */
+  record ForgetTombstones(long beforeMillis, Optional<Tombstone.Position> after)
+      implements Root<Reply.ForgetTombstones> {}
 
   /**
    * Splits this partition. From this log entry on, a new one has the keys from this position on,
@@ -518,17 +526,17 @@ public sealed interface Command<R extends Reply> {
       implements VersionChange {}
 
   /**
-   * Marks a version that cannot be copied to another store, and adds a change that says why.
+   * Stores the status of a version's replication to one target, and forgets those of former
+   * targets.
    *
-   * @param target name of the consumer that copies the changes
-   * @param failure empty if it was copied later
+   * @param event adds a change that notifies the bucket's owner of a failure
    */
   record ReportReplication(
       BucketId bucket,
       ObjectKey key,
       VersionSelector version,
-      String target,
-      Optional<Change.Detail.NotReplicated> failure)
+      ReplicationMark mark,
+      Optional<Change.Detail.NotReplicated> event)
       implements VersionChange {}
 
   /**

@@ -1,7 +1,6 @@
 package ninebark.metadata;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -9,32 +8,31 @@ import java.util.stream.Stream;
  * others, and user metadata with lower-case names, {@code x-amz-meta-*}. Each char of the value is
  * one byte of the HTTP header.
  *
- * <p>Clients get each header byte for byte, except the {@linkplain #notReplicated marks} of failed
- * copies: see {@link #shown}.
+ * <p>Clients get each header byte for byte, except the marks of replication: see {@link #shown}.
  */
 public record Header(String name, String value) {
-  private static final Header FAILED = new Header("x-amz-replication-status", "FAILED");
+  /** The header of versions that a source has replicated to this store. */
+  public static final Header REPLICA = new Header(ReplicationMark.HEADER, "REPLICA");
 
-  /** Returns the mark of a version that cannot be copied to a target. Each target has its own. */
-  public static Header notReplicated(String target) {
-    return new Header(FAILED.name, FAILED.value + " " + target);
-  }
+  /** The mark of a replica whose tags or ACL a client of this store has changed last. */
+  public static final Header MODIFIED = new Header(ReplicationMark.HEADER, "MODIFIED");
 
-  /** Returns the target if this is a {@linkplain #notReplicated mark}. */
-  public Optional<String> failedTarget() {
-    return name.equals(FAILED.name) && value.startsWith(FAILED.value + " ")
-        ? Optional.of(value.substring(FAILED.value.length() + 1))
-        : Optional.empty();
-  }
+  private static final Header FAILED = new Header(ReplicationMark.HEADER, "FAILED");
 
-  /** Returns stored headers as clients see them, with S3's one status in the place of all marks. */
+  /** Returns stored headers as clients see them: without marks, but with the status FAILED. */
   public static List<Header> shown(List<Header> stored) {
     for (var header : stored) {
-      if (header.failedTarget().isPresent()) {
-        var others = stored.stream().filter(each -> each.failedTarget().isEmpty());
-        return Stream.concat(others, Stream.of(FAILED)).toList();
+      if (header.isMark()) {
+        var others = stored.stream().filter(each -> !each.isMark());
+        return ReplicationMark.all(stored).stream().anyMatch(ReplicationMark::hasFailed)
+            ? Stream.concat(others, Stream.of(FAILED)).toList()
+            : others.toList();
       }
     }
     return stored;
+  }
+
+  private boolean isMark() {
+    return equals(MODIFIED) || ReplicationMark.of(this).isPresent();
   }
 }

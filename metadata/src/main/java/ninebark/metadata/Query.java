@@ -201,6 +201,18 @@ public sealed interface Query<R> {
       int limit)
       implements OfRange<VersionListing> {}
 
+  /** Lists all versions and delete markers with their metadata. A page may be short. */
+  record ListVersionStates(BucketId bucket, Optional<VersionListing.Position> after, int limit)
+      implements OfRange<VersionState.Page> {}
+
+  /**
+   * Lists tombstones. A page may be short. A version that was stored again still has its tombstone.
+   *
+   * @param after without a version, the listing begins with the first tombstone of this key
+   */
+  record ListTombstones(BucketId bucket, Optional<VersionListing.Position> after, int limit)
+      implements OfRange<Tombstone.Page> {}
+
   /**
    * Lists the keys whose object differs from that at a moment of the past.
    *

@@ -56,6 +56,11 @@ public sealed interface Reply {
    */
   record ForgetCompletedUploads(boolean isFinished) implements Reply {}
 
+  /**
+   * @param resumeAfter empty at the end
+   */
+  record ForgetTombstones(Optional<Tombstone.Position> resumeAfter) implements Reply {}
+
   /** The source of a rename belongs to another partition than the target. */
   record RenameElsewhere() implements Unfinished {}
 

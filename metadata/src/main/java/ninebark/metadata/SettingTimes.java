@@ -25,6 +25,9 @@ public record SettingTimes(Map<String, Instant> byKind) {
 
   public static final String QUOTA = "quota";
 
+  /** The last change of the rules. The kind of their document has the start of replication. */
+  public static final String REPLICATION_RULES = "replication-rules";
+
   /** Beginning of the kinds of documents by which the store itself remembers something. */
   private static final String OWN = "ninebark-";
 

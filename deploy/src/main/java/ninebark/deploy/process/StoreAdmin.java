@@ -261,6 +261,7 @@ final class StoreAdmin {
                     .toList(),
             gateway::deliveryProblems,
             s3.replicatedBuckets::failedVersionCount,
+            s3.replicatedBuckets::sites,
             failedCommands,
             resources.workers()),
         clock,

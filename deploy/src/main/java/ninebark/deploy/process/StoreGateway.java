@@ -106,7 +106,8 @@ final class StoreGateway {
                 copies,
                 identityReplication,
                 data::isRootKeySaved,
-                clock));
+                clock,
+                meters));
     auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
     data.shareSecrets();

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,9 +36,13 @@ import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.remote.backup.SettingsBackup;
+import ninebark.gateway.remote.replication.IdentityReplication;
+import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
+import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -297,7 +302,13 @@ public final class SimulatedGateway {
     var copies =
         new Replication(index, replicationTargets, own, settings, gateway.storedBytes(), traffic);
     replicationTargets.setTest(copies::test);
-    gateway.feeds().add(new ChangeSender("replication", copies, index, clock, meters));
+    var sender = new ChangeSender("replication", copies, index, clock, meters);
+    gateway.feeds().add(sender);
+    replicationTargets.setProgress(new ReplicationProgress(clock.instant(), sender::failures));
+    var identities = new IdentityReplication(gateway.identities().shared(), clock);
+    var replicated =
+        new ReplicatedBuckets(
+            index, replicationTargets, copies, identities, () -> true, clock, meters);
     diskPages =
         new DiskEndpoints(
                 map,
@@ -319,6 +330,16 @@ public final class SimulatedGateway {
     garbageCollector.start(backgroundLeader::isHeld);
     lifecycleWorker.start(backgroundLeader::isHeld);
     gateway.feeds().start(backgroundLeader::isHeld);
+    replicated.start(backgroundLeader::isHeld);
+  }
+
+  /** Returns the time until which the status calls the target of this site's replication equal. */
+  public Optional<Instant> verifiedUntil() throws IOException {
+    return SiteStatus.all(index).stream()
+        .filter(
+            site -> site.direction() == SiteStatus.Direction.OUTGOING && site.missingCount() == 0)
+        .findFirst()
+        .flatMap(SiteStatus::equalAt);
   }
 
   private static GatewayConfig config(InetSocketAddress receiver) {

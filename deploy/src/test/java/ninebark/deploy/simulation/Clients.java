@@ -92,10 +92,10 @@ final class Clients {
   private final Scheduler scheduler;
 
   /** The bucket with versions. */
-  private final Place original;
+  final Place original;
 
   /** The bucket to which it may be copied, perhaps at a second site. */
-  private final Place replica;
+  final Place replica;
 
   /** True if clients write to both, and each is copied to the other. */
   private final boolean isCopiedBack;

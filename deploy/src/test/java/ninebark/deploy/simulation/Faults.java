@@ -51,7 +51,11 @@ final class Faults {
     /** A partition of the index is split, whatever else happens. */
     SPLIT,
     /** A partition of the index is merged with the one before it. */
-    MERGE
+    MERGE,
+    /** The target of replication loses some of its versions, or all. */
+    LOST_REPLICAS,
+    /** A policy of the target refuses replicas and deletions, perhaps during a resync. */
+    REFUSED_REPLICAS
   }
 
   /** Larger errors of the clock let gateways refuse all signatures. */
@@ -165,6 +169,12 @@ final class Faults {
       case RESTARTS -> world.restartAll(site);
       case SPLIT -> world.split(site);
       case MERGE -> world.merge(site);
+      case LOST_REPLICAS -> world.onTarget(target -> target.lose(random));
+      case REFUSED_REPLICAS -> {
+        var time = upTo(Duration.ofMinutes(5));
+        boolean resyncs = random.nextBoolean();
+        world.onTarget(target -> target.refuse(time, resyncs));
+      }
     }
   }
 

@@ -81,6 +81,9 @@ final class World {
   /** True if the copy is also written to, and copied back. */
   private final boolean isCopiedBack;
 
+  /** Present once a bucket is replicated in one direction. */
+  private Optional<ReplicaBucket> target = Optional.empty();
+
   private Optional<Clients> clients = Optional.empty();
   private Optional<String> lastProblem = Optional.empty();
   private final Faults faults;
@@ -154,8 +157,32 @@ final class World {
     for (int number = 0; number < clientCount; number++) {
       clientHost.run("client-" + number, () -> clients().run(maxPause.multipliedBy(calmness)));
     }
+    if (isReplicated && !isCopiedBack) {
+      target = Optional.of(new ReplicaBucket(clients(), faults::isOver));
+      clientHost.run("status", this::checkStatus);
+    }
     faults.begin();
     run(busyTime.multipliedBy(calmness));
+  }
+
+  /** Checks again and again that the target has what the status says. */
+  private void checkStatus() throws InterruptedException {
+    while (!faults.isOver()) {
+      Thread.sleep(Duration.ofSeconds(20));
+      try {
+        var until = first.onGateway(clientHost, SimulatedGateway::verifiedUntil);
+        if (until.isPresent()) {
+          target.orElseThrow().checkEqualUntil(until.get());
+        }
+      } catch (IOException unavailable) {
+        // Without a status, nothing is promised.
+      }
+    }
+  }
+
+  /** Causes a fault at the target of replication, unless clients write there too. */
+  void onTarget(ReplicaBucket.Fault fault) {
+    target.ifPresent(bucket -> clientHost.run("fault of the target", () -> bucket.cause(fault)));
   }
 
   /** Lets gateways replicate a bucket to another bucket, by the rules for a second site. */
@@ -258,6 +285,7 @@ final class World {
     await("each new version was announced", RECOVERY, this::awaitNotifications);
     if (isReplicated) {
       await("the replica has all versions", RECOVERY, this::awaitReplica);
+      await("the status says that the replica is equal", RECOVERY, this::awaitVerified);
     }
     await("the quota is exact", RECOVERY, clients()::checkQuota);
     await("no request occupies memory", RECOVERY, this::awaitFreeMemory);
@@ -396,6 +424,12 @@ final class World {
     for (lastProblem = clients().replicaProblem();
         lastProblem.isPresent();
         lastProblem = clients().replicaProblem()) {
+      Thread.sleep(Duration.ofSeconds(10));
+    }
+  }
+
+  private void awaitVerified() throws IOException, InterruptedException {
+    while (first.onGateway(clientHost, SimulatedGateway::verifiedUntil).isEmpty()) {
       Thread.sleep(Duration.ofSeconds(10));
     }
   }

@@ -15,6 +15,8 @@ import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.targets.Bandwidth;
+import ninebark.gateway.s3.targets.ComparisonFormat;
+import ninebark.gateway.s3.targets.ComparisonFormat.Answer;
 import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.Bucket;
@@ -23,6 +25,8 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Requester;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionState;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -169,6 +173,40 @@ class BucketReplicationTest {
     assertThat(ReplicationDocument.KIND.parser().apply(http.get(TARGET).text()).rules())
         .hasSize(2)
         .allMatch(ReplicationDocument.Rule::copiesMarkers);
+  }
+
+  @Test
+  @Covers(S3Operation.COMPARE_VERSIONS)
+  void a_source_with_the_right_learns_which_of_its_versions_are_missing() throws IOException {
+    http.put(BUCKET + "/key", "text");
+    var bucket = store.index.findBucket("copied").orElseThrow();
+    var terms = new ComparisonFormat.Terms(Instant.MAX, Instant.EPOCH, false);
+    var head = new Query.HeadObject(bucket.id(), new ObjectKey("key"));
+    var here = terms.summarize(VersionState.of(store.index.query(head).hit().orElseThrow()));
+    var other =
+        new VersionState(new ObjectKey("other"), VersionId.NULL, Instant.EPOCH, Optional.empty());
+    var ends = List.of(Optional.of(new ObjectKey("a")), Optional.<ObjectKey>empty());
+    var body =
+        ComparisonFormat.encode(
+            new ComparisonFormat.Request(
+                terms, Optional.empty(), ends, List.of(here, terms.summarize(other))));
+    var target = BUCKET + "?replication-compare";
+
+    var response = ComparisonFormat.decodeResponse(http.send("POST", target, body).bytes());
+
+    assertThat(response.digests()).containsExactly(0L, here.all());
+    assertThat(response.answers()).containsExactly(Answer.EQUAL, Answer.MISSING);
+    var everyone =
+        """
+        {"Statement": {"Effect": "Allow", "Principal": {"AWS": "%s"}, "Action": "s3:*",
+          "Resource": ["arn:aws:s3:::copied", "arn:aws:s3:::copied/*"]}}
+        """;
+    http.delete(BUCKET + "?publicAccessBlock");
+    assertThat(http.put(BUCKET + "?policy", everyone.formatted("*")).status()).isEqualTo(204);
+    assertThat(SignedHttp.other(store).send("POST", target, body).status()).isEqualTo(403);
+    assertThat(SignedHttp.anonymous(store).send("POST", target, body).status()).isEqualTo(403);
+    body[body.length / 2] ^= 1;
+    assertThat(http.send("POST", target, body).outcome()).isEqualTo("400 InvalidRequest");
   }
 
   @Test

@@ -18,6 +18,8 @@ import ninebark.metadata.LifecycleCandidate.Status;
 import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.LifecycleProgress.Stage;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Query;
+import ninebark.metadata.ReplicationBacklog;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Tag;
 import ninebark.metadata.Upload;
@@ -194,7 +196,8 @@ final class LifecyclePass {
       switch (rules.evaluate(version, transitions.classOrder(), config.day(), now)) {
         case LifecycleDecision.Keep(var _) -> {}
         case LifecycleDecision.Act(var due) -> {
-          if (!backlog.contains(version)) {
+          var name = new Query.VersionName(version.key(), version.version());
+          if (!backlog.isLacking(index, bucket.id(), name)) {
             tasks.add(task(version, due));
           }
         }

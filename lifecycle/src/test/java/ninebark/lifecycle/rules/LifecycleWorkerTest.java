@@ -34,6 +34,7 @@ import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -411,7 +412,9 @@ class LifecycleWorkerTest {
   private void reportFailure(
       BucketId id, String target, Optional<Change.Detail.NotReplicated> why) {
     var version = VersionSelector.CURRENT;
-    index.submit(new Command.ReportReplication(id, new ObjectKey("failed"), version, target, why));
+    var state = why.isPresent() ? ReplicationMark.State.FAILED : ReplicationMark.State.COMPLETED;
+    var mark = new ReplicationMark(target, state, "");
+    index.submit(new Command.ReportReplication(id, new ObjectKey("failed"), version, mark, why));
   }
 
   private List<String> keysTwoDaysLater(BucketId id) throws IOException {

@@ -255,6 +255,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.RecordAccess _,
           Command.MoveStripe _,
           Command.ForgetCompletedUploads _,
+          Command.ForgetTombstones _,
           Command.TrimPartition _,
           Command.PlacePartition _,
           Command.EndPartition _,

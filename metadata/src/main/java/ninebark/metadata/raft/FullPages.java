@@ -28,6 +28,8 @@ final class FullPages {
       case Query.ListUploads list -> (R) uploads(list, source);
       case Query.ListChangedObjects _,
           Query.ListLifecycleCandidates _,
+          Query.ListVersionStates _,
+          Query.ListTombstones _,
           Query.OfRoot<?> _,
           Query.OfReplica<?> _,
           Query.OfKey<?> _,

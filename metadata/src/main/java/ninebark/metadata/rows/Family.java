@@ -27,7 +27,9 @@ public enum Family {
   /** Reference count of each stripe. */
   STRIPES("stripes"),
   /** Objects and bytes per bucket, buckets per owner, garbage. */
-  COUNTERS("counters");
+  COUNTERS("counters"),
+  /** Removed versions that another site may have. */
+  TOMBSTONES("tombstones");
 
   private final String columnFamily;
 

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.AccountId;
@@ -16,6 +17,7 @@ import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.ObjectLock;
+import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Restore;
 import ninebark.metadata.Tag;
 import ninebark.metadata.VersionId;
@@ -428,13 +430,30 @@ public record ObjectRow(Summary summary, Place place, Attributes attributes) {
             headers(), changed, grants(), lock(), annotations(), restore(), accessHistory()));
   }
 
-  /** Returns the object with or without the mark that it cannot be copied to a target. */
-  public ObjectRow withReplication(String target, boolean isPossible) {
+  /** Returns the object with a new mark, and with the marks of those other targets that remain. */
+  public ObjectRow withMark(ReplicationMark mark, Predicate<String> remains) {
     var changed = new ArrayList<>(headers());
-    changed.remove(Header.notReplicated(target));
-    if (!isPossible) {
-      changed.add(Header.notReplicated(target));
+    changed.removeIf(
+        header ->
+            ReplicationMark.of(header)
+                .map(ReplicationMark::target)
+                .filter(target -> target.equals(mark.target()) || !remains.test(target))
+                .isPresent());
+    changed.add(mark.header());
+    return withHeaders(changed);
+  }
+
+  /** Returns a replica with or without {@link Header#MODIFIED}; any other object as it is. */
+  public ObjectRow withModification(boolean isLocal) {
+    var changed = new ArrayList<>(headers());
+    changed.remove(Header.MODIFIED);
+    if (isLocal && changed.contains(Header.REPLICA)) {
+      changed.add(Header.MODIFIED);
     }
+    return withHeaders(changed);
+  }
+
+  private ObjectRow withHeaders(List<Header> changed) {
     return with(
         new Attributes(
             changed, tags(), grants(), lock(), annotations(), restore(), accessHistory()));

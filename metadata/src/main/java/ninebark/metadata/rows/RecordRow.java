@@ -8,6 +8,7 @@ import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Report;
+import ninebark.metadata.Tombstone;
 import ninebark.metadata.Transfer;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.record.RecordCodec;
@@ -42,6 +43,8 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
 
   /** A report of one process to all others. */
   public static final RecordRow<Report> REPORT = of("report", 'Q', Report.class);
+
+  public static final RecordRow<Tombstone> TOMBSTONE = of("tombstone", 'Z', Tombstone.class);
 
   /** The range of this partition. */
   public static final RecordRow<PartitionBounds> PARTITION =

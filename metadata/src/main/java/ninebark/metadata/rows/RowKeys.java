@@ -51,6 +51,7 @@ import ninebark.storagenode.StripeId;
  * VERSIONS   bucket(8) escaped-key inverted-number(8)       newest first
  * VERSION_IDS bucket(8) escaped-key                         number of the null version
  *            bucket(8) escaped-key id                       number of a version with an id of another store
+ * TOMBSTONES as in VERSION_IDS                             a removed version
  * ANNOTATIONS set(8) name
  * CONTENTS   number(8)
  *            number(8) "u"                                  number of further objects that reference it

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -220,7 +221,7 @@ final class ChangeRows {
                   Change.Kind.DELETE_ANNOTATION,
                   new Change.Detail.Annotation(delete.name(), 0, Optional.empty())));
       case Command.ReportReplication report ->
-          report.failure().map(reason -> new Happened(Change.Kind.FAIL_REPLICATION, reason));
+          report.event().map(reason -> new Happened(Change.Kind.FAIL_REPLICATION, reason));
       // Another request for a readable version only changes when that ends.
       case Command.RestoreObject _ ->
           row.restore()
@@ -437,6 +438,12 @@ final class ChangeRows {
           .deleteRows(rows, bucket, MAX_REMOVED)
           .write(rows, key);
     }
+  }
+
+  /** Returns the test for the names of a bucket's consumers. */
+  static Predicate<String> isConsumer(Rows rows, BucketId bucket) {
+    return name ->
+        consumers(rows, bucket).filter(row -> row.positions().containsKey(name)).isPresent();
   }
 
   private static Optional<ConsumersRow> consumers(Rows rows, BucketId bucket) {

@@ -644,7 +644,7 @@ final class KeyspaceState {
   private Reply.ChangeVersion change(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.VersionChange command) {
     return switch (command) {
-      case Command.SetTags set -> rewrite(stack, existing, existing.row().withTags(set.tags()));
+      case Command.SetTags set -> rewrite(stack, existing, modified(existing).withTags(set.tags()));
       case Command.SetGrants set -> setGrants(stack, existing, set);
       case Command.SetRetention set -> setRetention(stack, existing, set);
       case Command.SetLegalHold set -> setLegalHold(stack, existing, set);
@@ -652,7 +652,7 @@ final class KeyspaceState {
           rewrite(
               stack,
               existing,
-              existing.row().withReplication(report.target(), report.failure().isEmpty()));
+              existing.row().withMark(report.mark(), ChangeRows.isConsumer(rows, report.bucket())));
       case Command.PutAnnotation put -> putAnnotation(stack, existing, put);
       case Command.DeleteAnnotation delete -> deleteAnnotation(stack, existing, delete);
     };
@@ -664,11 +664,18 @@ final class KeyspaceState {
     return new Reply.ChangeVersion.Changed(existing.id());
   }
 
-  private static Reply.ChangeVersion setGrants(
+  /** Notes who changes a replica, so that a comparison does not undo what clients did here. */
+  private ObjectRow modified(StoredVersion.ObjectVersion existing) {
+    return existing
+        .row()
+        .withModification(batch.requester().filter(Requester::isReplication).isEmpty());
+  }
+
+  private Reply.ChangeVersion setGrants(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.SetGrants set) {
     return PreconditionCheck.refusal(set.precondition(), Optional.of(existing.row()))
         .map(KeyspaceState::refusedChange)
-        .orElseGet(() -> rewrite(stack, existing, existing.row().withGrants(set.grants())));
+        .orElseGet(() -> rewrite(stack, existing, modified(existing).withGrants(set.grants())));
   }
 
   private Reply.ChangeVersion setRetention(

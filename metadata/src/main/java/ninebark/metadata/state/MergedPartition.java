@@ -34,6 +34,7 @@ final class MergedPartition {
           Family.OBJECTS,
           Family.VERSIONS,
           Family.VERSION_IDS,
+          Family.TOMBSTONES,
           Family.ANNOTATIONS,
           Family.CONTENTS,
           Family.UPLOADS,

@@ -8,7 +8,9 @@ import ninebark.metadata.LifecycleCandidatePage;
 import ninebark.metadata.Listing;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
+import ninebark.metadata.Tombstone;
 import ninebark.metadata.VersionListing;
+import ninebark.metadata.VersionState;
 import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
@@ -133,6 +135,10 @@ public final class OwnRows implements Rows {
               listing.entries().isEmpty() ? Optional.empty() : Optional.of(listing.continued());
           case VersionListing listing when listing.resumeAfter().isEmpty() ->
               listing.entries().isEmpty() ? Optional.empty() : Optional.of(listing.continued());
+          case VersionState.Page states when states.resumeAfter().isEmpty() ->
+              states.versions().isEmpty() ? Optional.empty() : Optional.of(states.continued());
+          case Tombstone.Page removed when removed.resumeAfter().isEmpty() ->
+              removed.tombstones().isEmpty() ? Optional.empty() : Optional.of(removed.continued());
           case ChangedObjects changed when changed.resumeAfter().isEmpty() ->
               changed.entries().isEmpty() ? Optional.empty() : Optional.of(changed.continued());
           case Query.UploadListing(var uploads, var prefixes, boolean truncated, var key, var id)
@@ -160,7 +166,7 @@ public final class OwnRows implements Rows {
 
   private static boolean isSortedByKey(Family family) {
     return switch (family) {
-      case OBJECTS, VERSIONS, VERSION_IDS, UPLOADS -> true;
+      case OBJECTS, VERSIONS, VERSION_IDS, UPLOADS, TOMBSTONES -> true;
       case SYSTEM,
           BUCKETS,
           ANNOTATIONS,

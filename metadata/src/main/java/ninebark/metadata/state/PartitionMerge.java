@@ -210,6 +210,7 @@ public final class PartitionMerge {
     add(Family.OBJECTS, this::addCurrent);
     add(Family.VERSIONS, this::addVersion);
     add(Family.VERSION_IDS, _ -> {});
+    add(Family.TOMBSTONES, _ -> {});
     add(Family.UPLOADS, this::addUpload);
   }
 

@@ -79,7 +79,12 @@ final class PartitionTrim {
   /** Returns true unless the rows still contain keys of the next partitions. */
   static boolean isDoneBehind(Rows rows, PartitionBounds bounds) {
     return isDone(rows)
-        || Stream.of(Family.OBJECTS, Family.VERSIONS, Family.VERSION_IDS, Family.UPLOADS)
+        || Stream.of(
+                Family.OBJECTS,
+                Family.VERSIONS,
+                Family.VERSION_IDS,
+                Family.UPLOADS,
+                Family.TOMBSTONES)
             .allMatch(family -> rows.first(1, family, OwnRows.endOf(bounds), END).isEmpty());
   }
 
@@ -91,6 +96,7 @@ final class PartitionTrim {
     remove(Family.OBJECTS, from, until, this::removeCurrent);
     remove(Family.VERSIONS, from, until, this::removeVersion);
     remove(Family.VERSION_IDS, from, until, row -> {});
+    remove(Family.TOMBSTONES, from, until, row -> {});
     remove(Family.UPLOADS, from, until, this::removeUpload);
     remove(Family.SYSTEM, RowKeys.transfers(from), RowKeys.transfers(until), row -> {});
   }

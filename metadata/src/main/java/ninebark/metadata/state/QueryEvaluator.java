@@ -109,6 +109,9 @@ public record QueryEvaluator(Rows rows) {
               .toList();
       case Query.ListVersions(var bucket, var prefix, var delimiter, var after, int limit) ->
           new VersionWalk(rows, bucket, prefix, delimiter).page(after, limit);
+      case Query.ListVersionStates(var bucket, var after, int limit) ->
+          new VersionWalk(rows, bucket, "", "").states(after, limit);
+      case Query.ListTombstones list -> Tombstones.page(rows, list);
       case Query.ListChangedObjects list -> new ChangedObjectWalk(rows, list).page();
       case Query.ListLifecycleCandidates(var bucket, var prefix, var after, int limit) ->
           new LifecycleCandidateWalk(rows, bucket, prefix).page(after, limit);

@@ -52,6 +52,10 @@ public sealed interface QueryScope {
               list.bucket(),
               list.prefix(),
               list.after().map(VersionListing.Position::key).orElse(""));
+      case Query.ListVersionStates(var bucket, var after, _) ->
+          range(bucket, "", after.map(VersionListing.Position::key).orElse(""));
+      case Query.ListTombstones(var bucket, var after, _) ->
+          range(bucket, "", after.map(VersionListing.Position::key).orElse(""));
       case Query.ListChangedObjects list ->
           range(
               list.bucket(),

@@ -13,6 +13,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.LockSettings;
+import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
@@ -96,7 +97,11 @@ final class RootState {
           done(
               () -> {
                 var key = RowKeys.report(report.name());
-                rows.put(Family.SYSTEM, key, RecordRow.REPORT.encode(key, report));
+                if (report.text().isEmpty()) {
+                  rows.delete(Family.SYSTEM, key);
+                } else {
+                  rows.put(Family.SYSTEM, key, RecordRow.REPORT.encode(key, report));
+                }
               });
       case Command.RemoveGarbage(var ids) ->
           done(() -> ids.forEach(id -> GarbageQueue.remove(batch, id)));
@@ -111,6 +116,7 @@ final class RootState {
       case Command.GrantShare grant -> done(() -> QuotaShares.grant(batch, grant));
       case Command.AssignPartitionNumber() -> new Reply.PartitionNumber(batch.nextPartition());
       case Command.MoveStripe move -> StripeReplacement.evaluate(batch, move);
+      case Command.ForgetTombstones forget -> Tombstones.forget(batch, forget);
       case Command.ForgetCompletedUploads(long beforeMillis, int limit) ->
           removeCompletedUploads(beforeMillis, limit);
     };
@@ -463,12 +469,19 @@ final class RootState {
     if (!ends && found.map(Bucket::versioning).orElse(Versioning.ENABLED) != Versioning.ENABLED) {
       return new Reply.ChangeBucket.InvalidBucketState();
     }
+    var before =
+        new QueryEvaluator(rows)
+            .evaluate(new Query.ReadDocument(set.bucket(), DocumentName.REPLICATION));
     var reply = putOrDelete(set.bucket(), DocumentName.REPLICATION, set.configuration(), ends);
     if (reply instanceof Reply.ChangeBucket.Changed(var bucket)) {
       if (!found.orElseThrow().isReplicated()) {
         // Older objects are copied only if a rule asks for that.
         saveTimes(
             set.bucket(), times(set.bucket()).with(DocumentName.REPLICATION.kind(), batch.now()));
+      }
+      if (!before.equals(Optional.of(set.configuration()))) {
+        saveTimes(
+            set.bucket(), times(set.bucket()).with(SettingTimes.REPLICATION_RULES, batch.now()));
       }
       ChangeRows.setReplicating(batch, bucket, set.consumers(), set.complete());
     }

@@ -76,6 +76,8 @@ public final class Transfers {
           case Query.ListChangedObjects list -> withPrefix(rows, list.bucket(), list.prefix());
           case Query.ListUploads _,
               Query.ListLifecycleCandidates _,
+              Query.ListVersionStates _,
+              Query.ListTombstones _,
               Query.OfKey<?> _,
               Query.OfRoot<?> _,
               Query.OfReplica<?> _,

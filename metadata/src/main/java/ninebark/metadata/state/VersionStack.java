@@ -333,6 +333,7 @@ final class VersionStack {
   /** Removes one version permanently; the next older version becomes the newest. */
   void remove(StoredVersion version) {
     drop(version);
+    Tombstones.add(batch, bucket, name, version);
     ChangeRows.removed(batch, bucket, name, version.id(), false);
     keepDeleted();
   }

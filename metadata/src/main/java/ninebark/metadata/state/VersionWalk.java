@@ -5,12 +5,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionListing.Entry;
 import ninebark.metadata.VersionListing.Position;
+import ninebark.metadata.VersionState;
 import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.MarkerRow;
@@ -45,6 +47,29 @@ final class VersionWalk {
   }
 
   VersionListing page(Optional<Position> after, int limit) {
+    return page(after, limit, (_, _) -> {});
+  }
+
+  /** Returns a page with all metadata of each version. */
+  VersionState.Page states(Optional<Position> after, int limit) {
+    var states = new ArrayList<VersionState>();
+    var page = page(after, limit, (key, at) -> states.add(state(new ObjectKey(key), at)));
+    return new VersionState.Page(states, page.resumeAfter());
+  }
+
+  private static VersionState state(ObjectKey key, Cursor at) {
+    return switch (KeyVersions.decode(at, false)) {
+      case StoredVersion.ObjectVersion(var row, _) -> VersionState.of(row.info(key));
+      case StoredVersion.DeleteMarker(var row, _) ->
+          new VersionState(key, row.version(), row.modified(), Optional.empty());
+    };
+  }
+
+  /**
+   * @param listed gets the key and the row of each version on the page
+   */
+  private VersionListing page(
+      Optional<Position> after, int limit, BiConsumer<String, Cursor> listed) {
     var entries = new ArrayList<Entry>();
     if (limit <= 0) {
       return new VersionListing(entries, Optional.empty());
@@ -84,6 +109,7 @@ final class VersionWalk {
         var name = new String(previousKey, StandardCharsets.UTF_8);
         var entry = entry(name, latest, onCurrent ? currentCursor : versionsCursor);
         entries.add(entry);
+        listed.accept(name, onCurrent ? currentCursor : versionsCursor);
         last = Optional.of(new Position(name, Optional.of(idOf(entry))));
         (onCurrent ? currentCursor : versionsCursor).next();
       }

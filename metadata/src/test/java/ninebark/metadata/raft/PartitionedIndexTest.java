@@ -24,6 +24,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
+import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.ChangePosition;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
@@ -1444,6 +1445,55 @@ class PartitionedIndexTest {
     }
 
     assertThat(run.split.submit(end)).isInstanceOf(Reply.EndPartition.Ended.class);
+  }
+
+  @Test
+  void tombstones_and_the_states_of_versions_are_listed_once_through_splits_and_merges()
+      throws Exception {
+    var run = new Run(1);
+    var id = run.buckets.getFirst().id();
+    run.split.submit(new Command.SetVersioning(id, Versioning.ENABLED));
+    run.split.submit(new Command.SetReplication(id, "r", Set.of(ChangeFeed.REPLICATION), Set.of()));
+    for (int key = 0; key < 20; key++) {
+      var stored = (Reply.PutObject.Stored) run.split.submit(run.striped(id, key / 2, "STANDARD"));
+      if (key % 2 == 0) {
+        var version = new VersionSelector.Exactly(stored.version().orElseThrow());
+        run.split.submit(
+            new Command.DeleteObject(id, Run.key(key / 2), version, Precondition.NONE, false));
+      }
+    }
+    var all = comparedRows(run.split, id);
+    assertThat(all).hasSize(20);
+
+    var _ = run.splitAt(run.buckets.getFirst(), 4);
+    var _ = run.splitAt(run.buckets.getFirst(), 8);
+    assertThat(comparedRows(run.split, id)).isEqualTo(all);
+    for (var partition : run.partitions.values()) {
+      assertThat(Run.trim(partition, 1_000)).isTrue();
+    }
+    assertThat(comparedRows(run.split, id)).isEqualTo(all);
+    assertThat(
+            run.partitions.values().stream()
+                .mapToInt(each -> each.rows.size(Family.TOMBSTONES))
+                .sum())
+        .isEqualTo(10);
+    assertThat(comparedRows(new MemoryIndex(() -> Instant.EPOCH, run.merged()), id)).isEqualTo(all);
+  }
+
+  private static List<Object> comparedRows(Index index, BucketId bucket) throws IOException {
+    var found = new ArrayList<Object>();
+    var after = Optional.<VersionListing.Position>empty();
+    do {
+      var page = index.query(new Query.ListTombstones(bucket, after, 3));
+      found.addAll(page.tombstones());
+      after = page.resumeAfter();
+    } while (after.isPresent());
+    do {
+      var page = index.query(new Query.ListVersionStates(bucket, after, 3));
+      found.addAll(page.versions());
+      after = page.resumeAfter();
+    } while (after.isPresent());
+    return found;
   }
 
   @Test

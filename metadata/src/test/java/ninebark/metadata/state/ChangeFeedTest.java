@@ -25,12 +25,12 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.Grant;
-import ninebark.metadata.Header;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
+import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Requester;
 import ninebark.metadata.Tag;
@@ -378,19 +378,16 @@ class ChangeFeedTest {
             Precondition.NONE);
     assertThat(index.submit(annotation)).isInstanceOf(Reply.ChangeVersion.Changed.class);
     var failure = new Change.Detail.NotReplicated("rule", "target", Instant.EPOCH, "archived");
-    index.submit(
-        new Command.ReportReplication(
-            bucket, key, VersionSelector.CURRENT, "target", Optional.of(failure)));
-    index.submit(
-        new Command.ReportReplication(
-            bucket, key, VersionSelector.CURRENT, "other", Optional.empty()));
+    var failed = new ReplicationMark("target", ReplicationMark.State.FAILED, "archived");
+    var completed = new ReplicationMark("target", ReplicationMark.State.COMPLETED, "");
+    var current = VersionSelector.CURRENT;
+    index.submit(new Command.ReportReplication(bucket, key, current, failed, Optional.of(failure)));
     assertThat(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().headers())
-        .contains(Header.notReplicated("target"));
-    index.submit(
-        new Command.ReportReplication(
-            bucket, key, VersionSelector.CURRENT, "target", Optional.empty()));
+        .contains(failed.header());
+    index.submit(new Command.ReportReplication(bucket, key, current, completed, Optional.empty()));
     assertThat(index.query(new Query.HeadObject(bucket, key)).hit().orElseThrow().headers())
-        .doesNotContain(Header.notReplicated("target"));
+        .contains(completed.header())
+        .doesNotContain(failed.header());
     assertThat(changes(bucket, 1))
         .extracting(Change::kind, change -> change.detail().orElseThrow())
         .containsExactly(

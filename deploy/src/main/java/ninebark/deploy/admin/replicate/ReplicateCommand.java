@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,9 @@ import ninebark.gateway.remote.copy.VersioningNotice;
 import ninebark.gateway.remote.replication.TargetStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.ChangeFeed;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -235,7 +238,81 @@ public final class ReplicateCommand extends CommandGroup {
     return ExitCode.OK;
   }
 
-  @Command(name = "status", description = "Show how far the targets are behind.")
+  @Command(
+      name = "missing",
+      description = {
+        "List the versions that could not be replicated, with the reason. Exits with 1 if there are"
+            + " any.",
+        "",
+        "At a target, this lists the first hundred that each source has reported. Changes that only"
+            + " wait are counted by 'ninebark replicate status'."
+      })
+  int missing(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    var state = state(server);
+    long counted =
+        state.buckets().stream().mapToLong(ReplicationView.Row::refused).sum()
+            + state.arrivals().stream().mapToLong(ReplicationView.Arrival::missing).sum();
+    long listed = printMissing(server, Map.of());
+    var buckets = state.buckets().stream().filter(row -> row.refused() > 0);
+    for (var bucket : buckets.map(ReplicationView.Row::bucket).distinct().toList()) {
+      listed += printMissing(server, Map.of(ReplicateEndpoints.BUCKET, bucket));
+    }
+    if (counted > listed) {
+      report(
+          Amounts.count(counted - listed, "more version is", "more versions are")
+              + " counted, but not named here.");
+    } else if (listed == 0) {
+      report("No version has failed.");
+    }
+    return counted + listed == 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+  }
+
+  /** Prints all pages, and returns the number of their versions. */
+  private long printMissing(AdminOptions server, Map<String, String> selection)
+      throws IOException, InterruptedException {
+    long count = 0;
+    var parameters = new HashMap<>(selection);
+    MissingVersions page;
+    do {
+      page =
+          server.fetch(
+              to -> to.query(ReplicateEndpoints.MISSING, parameters), MissingVersions.class);
+      for (var each : page.versions()) {
+        var line =
+            "%s/%s  version %s  to %s: %s"
+                .formatted(
+                    each.bucket(),
+                    each.key(),
+                    each.versionId(),
+                    each.target().replace(ChangeFeed.REPLICATION + ":", ""),
+                    each.reason());
+        // Keys are from clients, and must not control the terminal.
+        report(line.replaceAll("\\p{Cc}", "?"));
+      }
+      count += page.versions().size();
+      page.next().ifPresent(key -> parameters.put(ReplicateEndpoints.AFTER, key));
+    } while (page.next().isPresent());
+    return count;
+  }
+
+  @Command(
+      name = "forget",
+      description =
+          "At a target: stop warning about sources that are gone for good. No object is changed. A"
+              + " source that still replicates reports again within a minute.")
+  int forget(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    var before =
+        server.fetch(to -> to.command(ReplicateEndpoints.FORGET, Map.of()), ReplicationView.class);
+    before.arrivals().forEach(source -> report("source " + source.address() + ": is forgotten"));
+    if (before.arrivals().isEmpty()) {
+      report("No other site has reported that it replicates to this store.");
+    }
+    return ExitCode.OK;
+  }
+
+  @Command(
+      name = "status",
+      description = "Show how far the targets are behind, and when they were last verified.")
   int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
         to -> to.query(ReplicateEndpoints.STATE, Map.of()),

@@ -2,11 +2,13 @@ package ninebark.deploy.admin.replicate;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.events.feed.ConsumerState;
@@ -16,11 +18,13 @@ import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.ReplicationReports;
 import ninebark.gateway.remote.replication.SettingsReplication;
 import ninebark.gateway.remote.replication.TargetStore;
+import ninebark.gateway.remote.replication.Verification;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.minio.Arrival;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
@@ -40,6 +44,8 @@ import tools.jackson.core.JacksonException;
  *   <li>{@code POST /replication/start?bucket=}: replicates a bucket to the {@link TargetStore} in
  *       the request body
  *   <li>{@code POST /replication/stop?bucket=}: ends that
+ *   <li>{@code GET /replication/missing?bucket=&after=}: a {@link MissingVersions} page
+ *   <li>{@code POST /replication/forget}: removes the reports of this site's sources
  * </ul>
  *
  * @param buckets enables and disables replication
@@ -51,6 +57,9 @@ public record ReplicateEndpoints(
   static final String SETUP = "/replication/setup";
   static final String START = "/replication/start";
   static final String STOP = "/replication/stop";
+  static final String MISSING = "/replication/missing";
+  static final String FORGET = "/replication/forget";
+  static final String AFTER = "after";
   static final String BUCKET = "bucket";
   static final String ENDPOINT = "endpoint";
 
@@ -66,20 +75,67 @@ public record ReplicateEndpoints(
         // The target gets all secret keys.
         AdminEndpoint.post(AdminAction.EXPORT_IDENTITIES, this::start),
         STOP,
-        AdminEndpoint.post(AdminAction.MANAGE_ORIGINS, this::stop));
+        AdminEndpoint.post(AdminAction.MANAGE_ORIGINS, this::stop),
+        MISSING,
+        AdminEndpoint.get(AdminAction.INSPECT_OBJECTS, this::missing),
+        FORGET,
+        AdminEndpoint.post(AdminAction.MANAGE_ORIGINS, _ -> forget()));
+  }
+
+  private Response missing(Request request) throws IOException {
+    if (request.parameter(BUCKET).isEmpty()) {
+      return Response.json(MissingVersions.reported(index));
+    }
+    var bucket = bucket(request);
+    return bucket.isEmpty()
+        ? Response.error(404, "there is no such bucket")
+        : Response.json(
+            MissingVersions.read(index, bucket.get(), request.parameter(AFTER).orElse("")));
+  }
+
+  private Response forget() throws IOException {
+    var before = state();
+    for (var arrival : Arrival.all(index)) {
+      Arrival.forget(index, arrival.site());
+    }
+    return Response.json(before);
   }
 
   private ReplicationView state() throws IOException {
     var rows = new ArrayList<ReplicationView.Row>();
     var state = ReplicationReports.read(index);
+    var verified = verifications();
     for (var bucket : allBuckets()) {
-      rows.addAll(rows(bucket, state));
+      rows.addAll(rows(bucket, state, verified));
     }
-    return new ReplicationView(
-        rows, userRows(state.users()), Arrivals.read(index, clock.instant()), List.of(), List.of());
+    return new ReplicationView(rows, userRows(state.users()), arrivals(), List.of(), List.of());
   }
 
-  private List<ReplicationView.Row> rows(Bucket bucket, ReplicationReports.State state)
+  private List<ReplicationView.Arrival> arrivals() throws IOException {
+    return Arrival.all(index).stream()
+        .map(
+            each ->
+                new ReplicationView.Arrival(
+                    each.address(),
+                    each.state().complete(),
+                    each.state().complete().map(this::ageSeconds).orElse(0L),
+                    each.state().equalAt().map(this::ageSeconds),
+                    each.state().missingCount()))
+        .toList();
+  }
+
+  private long ageSeconds(Instant time) {
+    return Math.max(0, Duration.between(time, clock.instant()).toSeconds());
+  }
+
+  /** Returns the comparisons by their ids. */
+  private Map<String, Verification> verifications() throws IOException {
+    return Verification.all(index).stream()
+        .collect(Collectors.toMap(Verification::id, each -> each));
+  }
+
+  private List<ReplicationView.Row> rows(
+      Bucket bucket, ReplicationReports.State state, Map<String, Verification> verified)
       throws IOException {
     var name = bucket.name().value();
     var rows = new ArrayList<ReplicationView.Row>();
@@ -88,21 +144,33 @@ public record ReplicateEndpoints(
           ConsumerState.of(
               bucket, ChangeFeed::isReplication, state.failures(), index, clock.instant())) {
         var settings = SettingsReplication.missing(index, bucket, copy.consumer());
+        var id = ReplicationReports.key(bucket.id(), copy.consumer());
+        var verification = Optional.ofNullable(verified.get(id));
         rows.add(
             new ReplicationView.Row(
                 name,
                 Optional.of(copy.consumer()),
                 copy.waiting().map(objects -> objects + settings.waiting()),
                 copy.delaySeconds(),
-                state
-                    .refused()
-                    .getOrDefault(ReplicationReports.key(bucket.id(), copy.consumer()), 0L),
-                copy.failure().or(settings::refused)));
+                verification
+                    .map(each -> each.missingCount(state.refused()))
+                    .orElse(state.refused().getOrDefault(id, 0L)),
+                copy.failure().or(settings::refused),
+                verification.isPresent(),
+                verification.flatMap(Verification::equalAt).map(this::ageSeconds)));
       }
     }
     if (rows.isEmpty()) {
       rows.add(
-          new ReplicationView.Row(name, Optional.empty(), Optional.of(0L), 0, 0, Optional.empty()));
+          new ReplicationView.Row(
+              name,
+              Optional.empty(),
+              Optional.of(0L),
+              0,
+              0,
+              Optional.empty(),
+              false,
+              Optional.empty()));
     }
     return rows;
   }
@@ -124,7 +192,9 @@ public record ReplicateEndpoints(
                         .map(each -> Duration.between(each.since(), clock.instant()).toSeconds())
                         .orElse(0L),
                     0,
-                    state.failure().map(ChangeSender.Failure::reason).or(state::difference)))
+                    state.failure().map(ChangeSender.Failure::reason).or(state::difference),
+                    false,
+                    Optional.empty()))
         .toList();
   }
 
@@ -170,7 +240,7 @@ public record ReplicateEndpoints(
       var started = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
       return Response.json(
           new ReplicationView(
-              rows(bucket(request).orElseThrow(), ReplicationReports.read(index)),
+              rows(bucket(request).orElseThrow(), ReplicationReports.read(index), verifications()),
               List.of(),
               List.of(),
               started.omitted(),
@@ -194,7 +264,7 @@ public record ReplicateEndpoints(
     buckets.stop(bucket.get(), request.parameter(ENDPOINT).orElse(""));
     return Response.json(
         new ReplicationView(
-            rows(bucket(request).orElseThrow(), ReplicationReports.read(index)),
+            rows(bucket(request).orElseThrow(), ReplicationReports.read(index), verifications()),
             List.of(),
             List.of(),
             List.of(),

@@ -44,20 +44,40 @@ record ReplicationView(
    * @param address from which they come
    * @param complete time until which all changes of the source have arrived; empty until what
    *     existed before has arrived
+   * @param verifiedSeconds age of the last verified equality; empty if there is none
+   * @param missing versions and deletions that the source could not replicate
    */
-  record Arrival(String address, Optional<Instant> complete, long ageSeconds) {
+  record Arrival(
+      String address,
+      Optional<Instant> complete,
+      long ageSeconds,
+      Optional<Long> verifiedSeconds,
+      long missing) {
     private String text() {
-      if (complete.isEmpty()) {
-        return "Replication from %s: what exists at the source already is still arriving.%n"
-            .formatted(address);
+      var verified =
+          verifiedSeconds
+              .map(age -> "Last verified equal " + ago(age) + ".")
+              .orElse("Not verified yet.");
+      if (missing > 0) {
+        return "Replication from %s: %s missing here; see 'ninebark replicate missing'. %s%n"
+            .formatted(address, Amounts.count(missing, "version is", "versions are"), verified);
       }
-      return "Replication from %s: all changes until %s have arrived, %s ago.%s%n"
+      if (complete.isEmpty() || verifiedSeconds.isEmpty()) {
+        return "Replication from %s: versions may still be missing here. %s%n"
+            .formatted(address, verified);
+      }
+      return "Replication from %s: all changes until %s have arrived, %s.%s %s%n"
           .formatted(
               address,
               complete.get().truncatedTo(ChronoUnit.SECONDS),
-              Amounts.span(Duration.ofSeconds(ageSeconds)),
-              ageSeconds < OLD_SECONDS ? "" : " Later ones are missing here.");
+              ago(ageSeconds),
+              ageSeconds < OLD_SECONDS ? "" : " Later ones are missing here.",
+              verified);
     }
+  }
+
+  private static String ago(long seconds) {
+    return Amounts.span(Duration.ofSeconds(seconds)) + " ago";
   }
 
   /**
@@ -69,6 +89,8 @@ record ReplicationView(
    * @param delaySeconds age of the oldest of them
    * @param refused versions that cannot be replicated
    * @param failure why replication fails, if it does
+   * @param isCompared true if the target is a bucket of a second site
+   * @param verifiedSeconds age of the last verified equality; empty if there is none
    */
   record Row(
       String bucket,
@@ -76,7 +98,9 @@ record ReplicationView(
       Optional<Long> waiting,
       long delaySeconds,
       long refused,
-      Optional<String> failure) {
+      Optional<String> failure,
+      boolean isCompared,
+      Optional<Long> verifiedSeconds) {
     private String state() {
       if (failure.isPresent()) {
         return "fails: " + failure.get();
@@ -87,9 +111,11 @@ record ReplicationView(
       if (delaySeconds >= LATE_SECONDS) {
         return "late";
       }
-      return refused == 0
-          ? "ok"
-          : Amounts.count(refused, "version") + " cannot be replicated: see their status FAILED";
+      if (refused > 0) {
+        return Amounts.count(refused, "version")
+            + " cannot be replicated: see 'ninebark replicate missing'";
+      }
+      return isCompared && verifiedSeconds.isEmpty() ? "being compared" : "ok";
     }
   }
 
@@ -110,13 +136,14 @@ record ReplicationView(
       return received
           + "No bucket is replicated to another store. See 'ninebark replicate start --help'.\n";
     }
-    var table = new Table("bucket", "target", "waiting changes", "behind by", "state");
+    var table = new Table("bucket", "target", "waiting changes", "behind by", "verified", "state");
     for (var row : Stream.concat(users.stream(), copied.stream()).toList()) {
       table.row(
           row.bucket().isEmpty() ? "(users and rights)" : row.bucket(),
           ReplicationTarget.address(row.target().orElseThrow()),
           row.waiting().map(Object::toString).orElse("-"),
           Amounts.span(Duration.ofSeconds(row.delaySeconds())),
+          row.verifiedSeconds().map(ReplicationView::ago).orElse("-"),
           row.state());
     }
     var others =

@@ -218,9 +218,28 @@ enum FindingText {
       "repair the connection or the target; all changes are replicated then"),
   VERSIONS_NOT_REPLICATED(
       Level.WARNING,
-      "{3 versions are} missing at a second site or in a backup, with the status FAILED",
-      "see which buckets: 'ninebark replicate status'; remove the cause that the log names, then"
-          + " run 'ninebark replicate start' again"),
+      "{3 versions are} missing in a backup, with the status FAILED",
+      "see why: 'ninebark replicate missing'; remove the cause, then run 'ninebark replicate start'"
+          + " again"),
+  SITE_LACKS_VERSIONS(
+      Level.WARNING,
+      "replication {to other-9000}: {3 versions are} missing at the target; {last verified equal 2 h"
+          + " ago}",
+      "see why: 'ninebark replicate missing'; remove the cause, and they are retried automatically"),
+  SITE_NOT_VERIFIED(
+      Level.WARNING,
+      "replication {to other-9000}: the target may lack versions; {not verified yet}",
+      "wait until both sites are compared; 'ninebark replicate status' at the source shows each"
+          + " bucket"),
+  SOURCE_SILENT(
+      Level.WARNING,
+      "replication from {10.1.0.5}: the source has not reported for {12 min}, and its later changes"
+          + " may be missing here; {last verified equal 2 h ago}",
+      "check the source and the connection; if it is gone for good: 'ninebark replicate forget'"),
+  SITE_EQUAL(
+      Level.OK,
+      "replication {to other-9000}: no version is missing; {last verified equal 2 h ago}",
+      "nothing: the sites are compared regularly, and after each restart"),
   DELIVERY_REFUSED(
       Level.WARNING,
       "{the access log of bucket photos cannot be stored in bucket logs: Access Denied}{}",

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.storagenode.DiskLocation;
@@ -297,6 +298,7 @@ final class Findings {
           FindingText.VERSIONS_NOT_REPLICATED,
           Amounts.count(trouble.unreplicatedCount(), "version is", "versions are"));
     }
+    trouble.sites().forEach(this::site);
     trouble.refused().stream()
         .findFirst()
         .ifPresent(
@@ -313,6 +315,28 @@ final class Findings {
       report(
           FindingText.OBJECTS_LOST,
           Amounts.count(snapshot.work().lostStripeCount(), "stripe is", "stripes are"));
+    }
+  }
+
+  private void site(SiteStatus site) {
+    var now = snapshot.at();
+    var name = (site.direction() == SiteStatus.Direction.OUTGOING ? "to " : "from ") + site.site();
+    var verified =
+        site.equalAt()
+            .map(time -> "last verified equal " + Amounts.span(time, now) + " ago")
+            .orElse("not verified yet");
+    if (site.isSilent(now)) {
+      var silence = Amounts.span(site.reported().orElseThrow(), now);
+      report(FindingText.SOURCE_SILENT, site.site(), silence, verified);
+    }
+    if (site.missingCount() > 0) {
+      var count = Amounts.count(site.missingCount(), "version is", "versions are");
+      report(FindingText.SITE_LACKS_VERSIONS, name, count, verified);
+    } else if (!site.isSilent(now)) {
+      report(
+          site.isVerified(now) ? FindingText.SITE_EQUAL : FindingText.SITE_NOT_VERIFIED,
+          name,
+          verified);
     }
   }
 

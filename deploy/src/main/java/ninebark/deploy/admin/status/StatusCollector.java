@@ -28,6 +28,7 @@ import ninebark.deploy.setup.config.ReplicaConfig;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
+import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.metadata.ClusterClock;
 import ninebark.metadata.CurrentClusterMap;
@@ -91,7 +92,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param uncopiedAudit returns why the audit log cannot be copied, for each place where it fails
    * @param unsent returns the receivers of notifications and replicas that do not accept them
    * @param refused returns the access logs and inventories that their target buckets refuse
-   * @param unreplicated returns the number of versions whose replication has failed
+   * @param unreplicated returns the number of versions that have failed for backups
+   * @param sites returns the state of the replication to and from second sites
    */
   public record Sources(
       CurrentClusterMap map,
@@ -119,6 +121,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<ChangeSender.Failure>> unsent,
       Supplier<List<String>> refused,
       LongSupplier unreplicated,
+      Supplier<List<SiteStatus>> sites,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
 
@@ -423,6 +426,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         migrating,
         sources.partitions().get(),
         sources.unreplicated().getAsLong(),
+        sources.sites().get(),
         sources.failedCommands().newest(),
         sources.workers().statuses());
   }

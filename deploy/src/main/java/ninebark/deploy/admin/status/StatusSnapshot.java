@@ -12,6 +12,7 @@ import java.util.UUID;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
+import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
@@ -85,7 +86,8 @@ record StatusSnapshot(
    * @param refused access logs and inventories that their target buckets refuse
    * @param migrating buckets whose migration from another store is not finished
    * @param partitions those of the index; none in a single server
-   * @param unreplicatedCount versions whose replication has failed
+   * @param unreplicatedCount versions that have failed for backups
+   * @param sites the replication to and from second sites
    * @param workers the background workers of this process, by name
    */
   record Trouble(
@@ -102,6 +104,7 @@ record StatusSnapshot(
       List<String> migrating,
       List<PartitionList.Row> partitions,
       long unreplicatedCount,
+      List<SiteStatus> sites,
       FailedCommandMonitor.Count failedCommands,
       SortedMap<String, Worker.Status> workers) {
     static final Trouble NONE =
@@ -119,6 +122,7 @@ record StatusSnapshot(
             List.of(),
             List.of(),
             0,
+            List.of(),
             FailedCommandMonitor.Count.NONE,
             Collections.emptySortedMap());
 

@@ -96,6 +96,7 @@ class StatusEvaluationTest {
         List.of(),
         all.partitions,
         0,
+        List.of(),
         all.failedCommands,
         all.workers);
   }

@@ -11,9 +11,9 @@ import ninebark.gateway.http.message.S3Name;
 
 /**
  * The table of all operations: 112 from the S3 model, 6 from S3 Control, the browser form, the CORS
- * preflight, four of MinIO, and two of Ninebark. Each row defines how requests are recognized, the
- * required IAM action and resource, and the name in metrics and logs. Requests that match no row
- * are refused.
+ * preflight, four of MinIO, and three of Ninebark. Each row defines how requests are recognized,
+ * the required IAM action and resource, and the name in metrics and logs. Requests that match no
+ * row are refused.
  */
 // The lists and sets are immutable, but the checker cannot detect that.
 @SuppressWarnings("ImmutableEnumChecker")
@@ -200,6 +200,7 @@ public enum S3Operation {
       "GET /bucket?replication-reset-status", "s3:GetReplicationConfiguration", "arn"),
   PUT_BUCKET_REPLICATION_RESYNC(
       "PUT /bucket?replication-reset", "s3:PutReplicationConfiguration", "arn reset-id older-than"),
+  COMPARE_VERSIONS("POST /bucket?replication-compare", "s3:ListBucketVersions"),
   RESTORE_VERSIONS("POST /bucket?restore-versions", "s3:PutObject"),
   STORE_VERSIONS("POST /bucket?store-versions", "s3:PutObject");
 

@@ -42,6 +42,7 @@ public final class AuditRules {
     return switch (operation) {
       case PUT_OBJECT_ACL, PUT_OBJECT_RETENTION, PUT_OBJECT_LEGAL_HOLD -> true;
       case DELETE_OBJECTS,
+          COMPARE_VERSIONS,
           RESTORE_VERSIONS,
           STORE_VERSIONS,
           POST_OBJECT,

@@ -28,10 +28,10 @@ import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.SourceStream;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.remote.copy.VersionCopier;
-import ninebark.gateway.s3.targets.FailedVersions;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form.Backup;
+import ninebark.gateway.s3.targets.VersionStatuses;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
 import ninebark.metadata.Index;
@@ -40,6 +40,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.VersionState;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
@@ -69,7 +70,7 @@ public final class BucketBackup implements Consumer {
   private final FairSemaphore memory;
   private final Throttle throttle;
   private final ResyncSteps steps;
-  private final FailedVersions failed;
+  private final VersionStatuses statuses;
   private final SourceBucket source;
 
   /**
@@ -98,7 +99,7 @@ public final class BucketBackup implements Consumer {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.failed = new FailedVersions(index, bucket.id(), arn, rules, count.refused());
+    this.statuses = new VersionStatuses(index, bucket.id(), arn, rules, count.refused());
     this.rules = rules;
     this.kmsKeys = kmsKeys;
     this.sourceClient = sourceClient;
@@ -155,7 +156,7 @@ public final class BucketBackup implements Consumer {
                   () -> {
                     copied.addAndGet(copyAll(versions));
                     refused.addAndGet(
-                        failed.countMarked(versions.stream().map(ListedVersion::name).toList()));
+                        statuses.countFailed(versions.stream().map(ListedVersion::name).toList()));
                   });
       if (pausedAfter.isPresent()) {
         steps.pauseAt(new Cursor(false, pausedAfter.get(), copied.get(), refused.get()));
@@ -266,7 +267,9 @@ public final class BucketBackup implements Consumer {
             .hit()
             .filter(info -> rules.ruleFor(arn, key.value(), info.tags()).isPresent());
     if (found.filter(KeptVersion::isIn).isPresent()) {
-      failed.add(found.get(), "its metadata says that it is a copy in the backup of another store");
+      statuses.fail(
+          VersionState.of(found.get()),
+          "its metadata says that it is a copy in the backup of another store");
       return false;
     }
     if (found.isEmpty()
@@ -280,6 +283,9 @@ public final class BucketBackup implements Consumer {
             .map(KeptVersion::original)
             .filter(kept -> !kept.lastModified().isBefore(version.lastModified()))
             .isPresent();
+    if (inTarget.filter(kept -> kept.isOf(version)).isPresent()) {
+      statuses.confirm(List.of(found.get()));
+    }
     return !hasNewer && write(found.get());
   }
 
@@ -404,7 +410,7 @@ public final class BucketBackup implements Consumer {
                     SourceStream.IDLE_TIMEOUT));
       }
       count.add(version.bytes());
-      failed.remove(info);
+      statuses.confirm(List.of(info));
       return true;
     } catch (S3Client.RequestRefusedException refused) {
       boolean isOther = refused.isOf(folder.store());
@@ -420,7 +426,7 @@ public final class BucketBackup implements Consumer {
             arn,
             version,
             refused.getMessage());
-        failed.add(info, refused.reason());
+        statuses.fail(VersionState.of(info), refused.reason());
       }
       return false;
     } finally {

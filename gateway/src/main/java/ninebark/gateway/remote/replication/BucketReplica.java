@@ -4,39 +4,32 @@ import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import ninebark.gateway.client.ListedVersion;
-import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.events.feed.ChangeRefusedException;
 import ninebark.gateway.events.feed.Consumer;
-import ninebark.gateway.events.feed.ResyncSteps;
-import ninebark.gateway.events.feed.ResyncSteps.Cursor;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.AccessControlList;
-import ninebark.gateway.protocol.document.ObjectOwnership;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.document.TagSet;
 import ninebark.gateway.protocol.replica.ReplicaFormat;
 import ninebark.gateway.protocol.request.ReplicaHeader;
-import ninebark.gateway.remote.copy.Differences;
 import ninebark.gateway.remote.copy.SourceBucket;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
-import ninebark.gateway.s3.targets.FailedVersions;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.gateway.s3.targets.VersionStatuses;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
@@ -50,6 +43,7 @@ import ninebark.metadata.Requester;
 import ninebark.metadata.Retention;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.VersionState;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
@@ -59,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * Replicates a bucket of this store, the source, to a target bucket. For each change, it sends the
  * version as it is now, so retried and late changes are idempotent. Threads: safe.
  */
-final class BucketReplica implements Consumer {
+final class BucketReplica implements Consumer, RangeRepair.Sender {
   private static final Logger LOG = LoggerFactory.getLogger(BucketReplica.class);
 
   /** Memory for a request with several versions. */
@@ -78,14 +72,7 @@ final class BucketReplica implements Consumer {
   private static final Set<String> SIGNATURE_ERRORS =
       Set.of("InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed");
 
-  /**
-   * New refusals after which a step of a resync is retried later. So a refusal of everything that
-   * ends soon leaves at most so many versions out, with the status FAILED.
-   */
-  private static final int MAX_NEW_REFUSALS = 100;
-
-  private static final String OTHER_OBJECT =
-      "the other store has another object of this name without a version id";
+  private static final String OTHER_OBJECT = "the target has another object with this version id";
 
   /** Time in which no other process takes over and replicates a deletion. */
   private static final long QUICK_NANOS = 100_000_000;
@@ -97,19 +84,22 @@ final class BucketReplica implements Consumer {
   private final Bucket bucket;
   private final String arn;
   private final ReplicationDocument rules;
-  private final S3Client sourceClient;
   private final S3Client targetClient;
   private final SourceBucket source;
   private final VersionSender sender;
   private final ReplicationProgress.Count count;
   private final int parallelCount;
   private final FairSemaphore memory;
-  private final ResyncSteps steps;
-  private final Refusals refusals;
+  private final Resync resync;
+  private final VersionStatuses statuses;
+
+  /** Runs a step of the resync after gaps in the change feed. */
+  interface Resync {
+    void step(List<Gap> gaps) throws IOException, InterruptedException;
+  }
 
   /**
    * @param kmsKeyNames returns the name of a KMS key at the target
-   * @param sourceClient reads the source
    * @param targetClient writes to the store of the target
    * @param parallelCount the most keys whose versions are replicated at the same time
    * @param memory of all transfers to the place of the target, in KiB
@@ -120,27 +110,23 @@ final class BucketReplica implements Consumer {
       ReplicationTarget target,
       ReplicationDocument rules,
       UnaryOperator<String> kmsKeyNames,
-      S3Client sourceClient,
       S3Client targetClient,
       StoredBytes stored,
       ReplicationProgress.Count count,
       int parallelCount,
       FairSemaphore memory,
       Throttle throttle,
-      ResyncSteps steps) {
+      Resync resync) {
     this.index = index;
     this.bucket = bucket;
     this.arn = target.arn();
-    this.refusals =
-        new Refusals(
-            bucket.name(), new FailedVersions(index, bucket.id(), arn, rules, count.refused()));
+    this.statuses = new VersionStatuses(index, bucket.id(), arn, rules, count.refused());
     this.rules = rules;
-    this.sourceClient = sourceClient;
     this.targetClient = targetClient;
     this.count = count;
     this.parallelCount = parallelCount;
     this.memory = memory;
-    this.steps = steps;
+    this.resync = resync;
     this.source = new SourceBucket(bucket.name().value(), target.bucket(), true, "");
     this.sender =
         new VersionSender(
@@ -181,7 +167,7 @@ final class BucketReplica implements Consumer {
       var first = changes.getFirst();
       // Removals have no status, so each attempt would count them again.
       if (changes.size() == 1 && first.etag().isPresent()) {
-        refusals.add(new VersionName(first.key(), first.version()), refused.reason());
+        statuses.fail(new VersionName(first.key(), first.version()), refused.reason());
       }
       // It is sent again, but other keys do not wait for it.
       throw new ChangeRefusedException(refused.getMessage());
@@ -210,20 +196,6 @@ final class BucketReplica implements Consumer {
    * Replicates versions. Small ones share one request, because requests take more time than bytes.
    *
    * @return the number of versions that the target has now
-   */
-  private int copyTogether(List<VersionName> versions) throws IOException, InterruptedException {
-    try {
-      return copyOrThrow(versions);
-    } catch (ChangeRefusedException marked) {
-      int copied = 0;
-      for (var version : versions.size() == 1 ? List.<VersionName>of() : versions) {
-        copied += copyTogether(List.of(version));
-      }
-      return copied;
-    }
-  }
-
-  /**
    * @throws ChangeRefusedException if a version cannot be read now. It has the status FAILED then
    */
   private int copyOrThrow(List<VersionName> versions) throws IOException, InterruptedException {
@@ -268,6 +240,13 @@ final class BucketReplica implements Consumer {
       if (sendTogether(small)) {
         copied = small.size();
         small.forEach(each -> count.add(each.length()));
+        var sent = small.stream().map(each -> each.sent().name()).collect(Collectors.toSet());
+        statuses.confirm(
+            found.stream()
+                .flatMap(each -> each.hit().stream())
+                .map(Query.StoredObject::info)
+                .filter(info -> sent.contains(new VersionName(info.key(), info.version())))
+                .toList());
       } else {
         small.forEach(each -> others.add(each.sent().name()));
       }
@@ -286,7 +265,7 @@ final class BucketReplica implements Consumer {
     return switch (found) {
       case Query.Lookup.Hit<Query.StoredObject>(var object) ->
           storageClass(object.info())
-              .filter(_ -> VersionSender.isSmall(object) && !refusals.contains(object.info()))
+              .filter(_ -> VersionSender.isSmall(object) && !statuses.hasFailed(object.info()))
               .map(storageClass -> sender.small(object, storageClass));
       case Query.Lookup.DeleteMarker<Query.StoredObject>(_, var lastModified) ->
           Optional.of(sender.marker(version, lastModified))
@@ -356,73 +335,30 @@ final class BucketReplica implements Consumer {
     };
   }
 
-  /** Replicates all versions that the target lacks, and the tags, ACLs and locks that differ. */
   @Override
   public void resync(List<Gap> gaps) throws IOException, InterruptedException {
-    if (steps.isFirst()) {
-      LOG.info("replication of bucket {} to {}: comparing both buckets", bucket.name(), arn);
-    }
-    var from = steps.cursor();
-    boolean hasAcls = hasAcls();
-    var copied = new AtomicLong(from.copiedCount());
-    var newRefusals = new AtomicInteger();
-    Optional<String> pausedAfter = Optional.empty();
-    refusals.beginRecount(from.refusedCount());
-    try (var keys = new ParallelKeys(parallelCount)) {
-      var differences = new Differences(sourceClient, targetClient, source, from.after());
-      var together = new ArrayList<VersionName>();
-      for (var key = differences.next(); key.isPresent(); key = differences.next()) {
-        var result = key.get().result();
-        // In a migration, some are refused. Replicas take their place among newer versions.
-        var missing = new LinkedHashSet<>(result.refused());
-        missing.addAll(result.missing());
-        for (var version : missing) {
-          if (result.replacing().contains(version) && !mayReplace(version)) {
-            refusals.recount(List.of(version.name()));
-            continue;
-          }
-          if (version.bytes() > Limits.INLINE_BYTES) {
-            keys.start(
-                () -> copied.addAndGet(copyAndRecount(List.of(version.name()), newRefusals)));
-          } else {
-            together.add(version.name());
-          }
-          if (together.size() == ReplicaFormat.MAX_RECORDS) {
-            var full = List.copyOf(together);
-            keys.start(() -> copied.addAndGet(copyAndRecount(full, newRefusals)));
-            together.clear();
-          }
-        }
-        var known = key.get().versions().stream().filter(each -> !missing.contains(each)).toList();
-        if (!known.isEmpty()) {
-          keys.start(() -> updateAll(known, hasAcls));
-        }
-        if (steps.isTimeUp()) {
-          pausedAfter = Optional.of(key.get().name());
-          break;
-        }
-      }
-      keys.start(() -> copied.addAndGet(copyAndRecount(together, newRefusals)));
-      keys.finish();
-    }
-    if (pausedAfter.isPresent()) {
-      steps.pauseAt(new Cursor(false, pausedAfter.get(), copied.get(), refusals.recounted()));
-      return;
-    }
-    refusals.finishRecount();
-    LOG.info(
-        "replication of bucket {} to {}: {} existing versions replicated",
-        bucket.name(),
-        arn,
-        copied);
+    resync.step(gaps);
   }
 
-  private boolean hasAcls() throws IOException {
-    return index
-        .query(new Query.ReadDocument(bucket.id(), ObjectOwnership.KIND.name()))
-        .map(ObjectOwnership.KIND.parser())
-        .orElse(ObjectOwnership.OBJECT_WRITER)
-        .allowsAcls();
+  @Override
+  public void send(List<VersionName> versions) throws IOException, InterruptedException {
+    var _ = copyOrThrow(versions);
+  }
+
+  @Override
+  public void delete(VersionName version) throws IOException, InterruptedException {
+    var _ = delete(version.key(), version.id());
+  }
+
+  @Override
+  public boolean wouldReplace(VersionState version) throws IOException, InterruptedException {
+    var marker = listed(version.key(), version.id(), version.lastModified());
+    return isOtherObject(version.object().map(ListedVersion::of).orElse(marker));
+  }
+
+  @Override
+  public boolean isTargetFault(IOException failure) {
+    return failure instanceof S3Client.RequestRefusedException refused && !concernsObject(refused);
   }
 
   /** Returns true if a change would reach another object, because neither has a version id. */
@@ -435,25 +371,9 @@ final class BucketReplica implements Consumer {
     boolean isOther =
         isOtherObject(inSource.orElse(listed(change.key(), change.version(), Instant.EPOCH)));
     if (isOther && inSource.isPresent()) {
-      refusals.add(version, OTHER_OBJECT);
+      statuses.fail(version, OTHER_OBJECT);
     }
     return isOther;
-  }
-
-  /** Returns false if a resync must leave a version without an id out, and marks it then. */
-  private boolean mayReplace(ListedVersion version) throws IOException, InterruptedException {
-    try {
-      if (!isOtherObject(version)) {
-        return true;
-      }
-      refusals.add(version.name(), OTHER_OBJECT);
-    } catch (S3Client.RequestRefusedException refused) {
-      if (!concernsObject(refused)) {
-        throw refused;
-      }
-      refusals.add(version.name(), refused.reason());
-    }
-    return false;
   }
 
   /** Returns true if a version would replace an object that was written at the target. */
@@ -482,69 +402,9 @@ final class BucketReplica implements Consumer {
         "HEAD", source.copyTarget(version, ""), Headers.EMPTY, BodyHandlers.discarding());
   }
 
-  private int copyAndRecount(List<VersionName> versions, AtomicInteger newRefusals)
-      throws IOException, InterruptedException {
-    int copied = copyMissing(versions, newRefusals);
-    if (copied < versions.size()) {
-      refusals.recount(versions);
-    }
-    return copied;
-  }
-
-  /**
-   * Replicates versions that a resync has found. A few that are refused must not end it.
-   *
-   * @param newRefusals counts the versions that are refused for the first time
-   */
-  private int copyMissing(List<VersionName> versions, AtomicInteger newRefusals)
-      throws IOException, InterruptedException {
-    try {
-      return copyTogether(versions);
-    } catch (S3Client.RequestRefusedException refused) {
-      // A missing key is about to arrive.
-      if (!concernsObject(refused) || refused.code().equals(VersionSender.KMS_KEY_MISSING)) {
-        throw refused;
-      }
-      if (versions.size() == 1) {
-        if (refusals.add(versions.getFirst(), refused.reason())
-            && newRefusals.incrementAndGet() > MAX_NEW_REFUSALS) {
-          throw refused;
-        }
-        return 0;
-      }
-      int copied = 0;
-      for (var version : versions) {
-        copied += copyMissing(List.of(version), newRefusals);
-      }
-      return copied;
-    }
-  }
-
-  /**
-   * Replicates the tags, ACLs and locks of versions that the target has, if they differ.
-   *
-   * @param hasAcls true if the bucket has ACLs enabled
-   */
-  private void updateAll(List<ListedVersion> versions, boolean hasAcls)
-      throws IOException, InterruptedException {
-    for (var version : versions) {
-      var found = find(version.name()).hit();
-      if (found.isPresent() && rules.ruleFor(arn, version.key(), found.get().tags()).isPresent()) {
-        try {
-          updateAll(found.get(), hasAcls);
-        } catch (S3Client.RequestRefusedException refused) {
-          if (!concernsObject(refused)) {
-            throw refused;
-          }
-          refusals.add(version.name(), refused.reason());
-        }
-      }
-    }
-    refusals.recount(versions.stream().map(ListedVersion::name).toList());
-  }
-
   /** It is not known which site has the newer lock, so none is weakened. */
-  private void updateAll(ObjectInfo info, boolean hasAcls)
+  @Override
+  public void sendAttributes(ObjectInfo info, boolean hasAcls)
       throws IOException, InterruptedException {
     var version = ListedVersion.of(info);
     var inTarget = head(version);
@@ -564,8 +424,8 @@ final class BucketReplica implements Consumer {
     try {
       sender.sendAnnotations(info);
     } catch (ChangeRefusedException unreadable) {
-      refusals.add(version.name(), unreadable.getMessage());
-      return;
+      statuses.fail(version.name(), unreadable.getMessage());
+      throw unreadable;
     }
     var _ = succeed(info);
   }
@@ -607,9 +467,9 @@ final class BucketReplica implements Consumer {
     }
   }
 
-  /** Removes the mark of a version that could not be replicated before. */
+  /** Stores that the target has confirmed a version. */
   private boolean succeed(ObjectInfo info) throws IOException {
-    refusals.remove(info);
+    statuses.confirm(List.of(info));
     return true;
   }
 
@@ -625,10 +485,10 @@ final class BucketReplica implements Consumer {
       return true;
     } catch (VersionSender.MissingKeyException missing) {
       // All objects may have this key, so they must not wait in the feed. A resync retries them.
-      refusals.add(version, missing.getMessage());
+      statuses.fail(version, missing.getMessage());
       return false;
     } catch (ChangeRefusedException unsent) {
-      refusals.add(version, unsent.getMessage());
+      statuses.fail(version, unsent.getMessage());
       throw unsent;
     }
   }
@@ -646,8 +506,7 @@ final class BucketReplica implements Consumer {
       }
       if (bucket.documents().contains(DocumentName.MFA_DELETE)) {
         // The other bucket has that setting too, and no store has a code.
-        refusals.addDeletion(
-            new VersionName(key, id), "its deletion needs a code of an MFA device");
+        count.refused().increment();
         return false;
       }
       // It was locked, which a user with the right to do so has overridden here.
@@ -685,9 +544,9 @@ final class BucketReplica implements Consumer {
       }
       return copy(version);
     }
-    if (refusals.contains(info)) {
+    if (statuses.hasFailed(info)) {
       // Another change of it may have been refused.
-      updateAll(info, hasAcls());
+      sendAttributes(info, BucketVerifier.hasAcls(index, bucket));
     }
     return true;
   }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import ninebark.gateway.access.identities.ReplicatedIdentities;
@@ -77,6 +78,7 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
     private final S3Client client;
     private final BackgroundLoop loop;
     private volatile Sent sent = Sent.NOTHING;
+    private final AtomicBoolean isDoubted = new AtomicBoolean();
     private volatile Instant compared = Instant.EPOCH;
     private volatile Optional<ChangeSender.Failure> failure = Optional.empty();
 
@@ -97,6 +99,9 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
     private Duration run() throws InterruptedException {
       if (!isBackgroundLeader.getAsBoolean()) {
         return INTERVAL;
+      }
+      if (isDoubted.getAndSet(false)) {
+        sent = Sent.NOTHING;
       }
       try {
         boolean mustCompare =
@@ -184,6 +189,11 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
     }
     remove(target.endpoint());
     copies.put(target.endpoint(), new Copy(target));
+  }
+
+  /** Sends all identities to a store that may have lost some. */
+  void sendAllAgain(URI endpoint) {
+    Optional.ofNullable(copies.get(endpoint)).ifPresent(copy -> copy.isDoubted.set(true));
   }
 
   /** Replicates no more changes to a store. */

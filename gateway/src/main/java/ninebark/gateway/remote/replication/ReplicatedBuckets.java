@@ -1,9 +1,9 @@
 package ninebark.gateway.remote.replication;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
   private static final int BUCKETS_PAGE = 1_000;
 
   /** Id of the rules that replicate whole buckets to a second site. */
-  private static final String REPLICA_RULE = "ninebark-replicate";
+  static final String REPLICA_RULE = "ninebark-replicate";
 
   /**
    * Time until new buckets and changed settings are replicated; longer with thousands of buckets.
@@ -62,21 +62,15 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
    */
   private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
 
-  /** Each report is a commit at the target. */
-  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
-
   private final Index index;
   private final ReplicationTargets targets;
   private final Replication replication;
   private final IdentityReplication identities;
   private final BooleanSupplier isRootKeySaved;
-  private final InstantSource clock;
+  private final AntiEntropy antiEntropy;
   private final ReplicationReports reports;
   private final BackgroundLoop loop =
       new BackgroundLoop("replication of new buckets", INTERVAL, this::run);
-
-  /** Time of the last reports to targets. Used by the loop. */
-  private Instant reported = Instant.EPOCH;
 
   /** Written before the loop starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
@@ -98,14 +92,15 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       Replication replication,
       IdentityReplication identities,
       BooleanSupplier isRootKeySaved,
-      InstantSource clock) {
+      InstantSource clock,
+      MeterRegistry meters) {
     this.index = index;
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
     this.isRootKeySaved = isRootKeySaved;
-    this.clock = clock;
-    this.reports = new ReplicationReports(index, identities, targets);
+    this.antiEntropy = new AntiEntropy(index, targets, replication, identities, clock, meters);
+    this.reports = new ReplicationReports(index, identities, antiEntropy, targets);
   }
 
   /**
@@ -117,6 +112,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     this.isBackgroundLeader = isBackgroundLeader;
     identities.start(isBackgroundLeader);
     reports.start(isBackgroundLeader);
+    antiEntropy.start(isBackgroundLeader);
     loop.start();
   }
 
@@ -129,21 +125,28 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Returns the number of versions whose replication has failed; 0 if the index is offline. */
+  /** Returns the number of versions that have failed for backups; 0 if the index is offline. */
   public long failedVersionCount() {
     try {
-      return ReplicationReports.read(index).refused().values().stream()
-          .mapToLong(count -> count)
-          .sum();
+      var failed = new HashMap<>(ReplicationReports.read(index).refused());
+      Verification.all(index).forEach(bucket -> failed.remove(bucket.id()));
+      return failed.values().stream().mapToLong(count -> count).sum();
     } catch (IOException offline) {
       return 0;
     }
   }
 
+  /** Returns the state of each second site; none if the index is offline. */
+  public List<SiteStatus> sites() {
+    try {
+      return SiteStatus.all(index);
+    } catch (IOException offline) {
+      return List.of();
+    }
+  }
+
   private Duration run() throws IOException, InterruptedException {
     boolean isSoon = true;
-    var began = clock.instant();
-    var sites = new HashMap<String, Site>();
     var all = new HashMap<String, ReplicationTarget>();
     var others = new ArrayList<Bucket>();
     var from = new BucketId(0);
@@ -156,7 +159,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       for (var bucket : page) {
         from = new BucketId(bucket.id().value() + 1);
         if (bucket.isReplicated()) {
-          isSoon &= copySettings(bucket, all, sites, began);
+          isSoon &= copySettings(bucket, all);
         }
         if (!bucket.name().equals(SnapshotNames.BUCKET)) {
           others.add(bucket);
@@ -169,40 +172,16 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
         isSoon &= startNew(bucket, all);
       }
     }
-    if (!sites.isEmpty() && began.isAfter(reported.plus(REPORT_INTERVAL))) {
-      reported = began;
-      for (var site : sites.values()) {
-        replication.reportArrival(site.target(), site.complete());
-      }
-    }
     var least = isSoon ? INTERVAL : LONG_INTERVAL;
     var pause = PAUSE_PER_BUCKET.multipliedBy(others.size());
     return pause.compareTo(least) > 0 ? pause : least;
   }
 
   /**
-   * A second site.
-   *
-   * @param target any of its buckets
-   * @param complete time until which it has all changes
-   */
-  private record Site(ReplicationTarget target, Optional<Instant> complete) {
-    Site and(Site other) {
-      return complete.isEmpty()
-              || other.complete.filter(time -> time.isAfter(complete.get())).isPresent()
-          ? this
-          : other;
-    }
-  }
-
-  /**
    * @param all receives the targets that take all buckets, by their places
-   * @param sites receives the second sites, by their places
-   * @param now the time before this round
    * @return as {@link Replication#copySettings}
    */
-  private boolean copySettings(
-      Bucket bucket, Map<String, ReplicationTarget> all, Map<String, Site> sites, Instant now)
+  private boolean copySettings(Bucket bucket, Map<String, ReplicationTarget> all)
       throws IOException, InterruptedException {
     boolean isSoon = true;
     var active = new HashMap<String, XmlElement>();
@@ -214,10 +193,6 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
         if (target.form() instanceof Form.Backup
             || rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()) {
           isSoon &= replication.copySettings(bucket, target);
-        }
-        if (target.form() instanceof Form.Replica) {
-          var site = new Site(target, replication.completeUntil(bucket, target, now));
-          sites.merge(target.place(), site, Site::and);
         }
         if (target.takesAll()) {
           all.put(target.place(), target);
@@ -406,12 +381,13 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
 
   @Override
   public List<Worker> workers() {
-    return Worker.Owner.all(() -> List.of(loop), reports);
+    return Worker.Owner.all(() -> List.of(loop), reports, antiEntropy);
   }
 
   @Override
   public void close() {
     loop.close();
+    antiEntropy.close();
     reports.close();
   }
 }

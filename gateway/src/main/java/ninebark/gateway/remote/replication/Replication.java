@@ -3,6 +3,7 @@ package ninebark.gateway.remote.replication;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
@@ -21,6 +23,7 @@ import ninebark.gateway.events.feed.Consumers;
 import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
+import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.remote.backup.BackupFolder;
 import ninebark.gateway.remote.backup.BucketBackup;
@@ -30,9 +33,15 @@ import ninebark.gateway.remote.copy.BucketSetting;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.StoredBytes;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.gateway.s3.targets.ComparisonFormat;
+import ninebark.gateway.s3.targets.RefusedCount;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.gateway.s3.targets.VersionStatuses;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.minio.Arrival;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
@@ -72,6 +81,7 @@ public final class Replication implements Consumers {
   /** Time until a response begins, which includes the transfer of a large object. */
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
+  private static final Duration COMPARISON_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
 
   /** The consumer of a bucket that was deleted or has no rules any more. */
@@ -99,6 +109,9 @@ public final class Replication implements Consumers {
   /** By place, so that one that does not respond delays no other. */
   private final Map<String, FairSemaphore> memory = new ConcurrentHashMap<>();
 
+  /** By the ids of the pairs. Each is held during a step of a comparison. */
+  private final Map<String, ReentrantLock> turns = new ConcurrentHashMap<>();
+
   private final SettingsBackup settings;
   private final SettingsReplication settingsReplication;
   private final StoredBytes stored;
@@ -108,6 +121,9 @@ public final class Replication implements Consumers {
   private static final class Connection implements AutoCloseable {
     final S3Client client;
 
+    /** Notices sooner that the site does not respond. */
+    final S3Client comparing;
+
     /** True if the bucket of a backup has versioning, which may change. */
     volatile boolean hasVersions;
 
@@ -116,6 +132,7 @@ public final class Replication implements Consumers {
 
     Connection(ReplicationTarget target) throws IOException {
       client = client(target);
+      comparing = client(target, ATTEMPTS, COMPARISON_TIMEOUT);
     }
 
     /** Measures the distance by the fastest of some small requests. */
@@ -123,7 +140,7 @@ public final class Replication implements Consumers {
       long fastest = Long.MAX_VALUE;
       for (int i = 0; i < MEASUREMENTS; i++) {
         long began = System.nanoTime();
-        var _ = client.send("GET", HEALTH, Headers.EMPTY, BodyHandlers.discarding());
+        var _ = comparing.send("GET", HEALTH, Headers.EMPTY, BodyHandlers.discarding());
         fastest = Math.min(fastest, System.nanoTime() - began);
       }
       parallelCount = Math.clamp(Duration.ofNanos(fastest).toMillis(), MIN_PARALLEL, MAX_PARALLEL);
@@ -132,6 +149,7 @@ public final class Replication implements Consumers {
     @Override
     public void close() {
       client.close();
+      comparing.close();
     }
   }
 
@@ -199,8 +217,9 @@ public final class Replication implements Consumers {
    *
    * @param now the time before this call, so that no later change is overlooked
    */
-  Optional<Instant> completeUntil(Bucket bucket, ReplicationTarget target, Instant now)
-      throws IOException {
+  Optional<Instant> completeUntil(BucketPair pair, Instant now) throws IOException {
+    var bucket = current(pair);
+    var target = pair.target();
     var copies = ConsumerState.of(bucket, target.arn()::equals, List.of(), index, now);
     long settings = SettingsReplication.missing(index, bucket, target.arn()).waiting();
     return copies.stream().allMatch(copy -> copy.waiting().isPresent())
@@ -212,19 +231,136 @@ public final class Replication implements Consumers {
         : Optional.empty();
   }
 
-  /** Reports to a target how far the source's changes have arrived. */
-  void reportArrival(ReplicationTarget target, Optional<Instant> complete)
-      throws InterruptedException {
-    var report =
-        MinioApi.ARRIVAL + settings.store() + complete.map(time -> "&complete=" + time).orElse("");
-    // A site that does not respond must not delay what follows.
+  /** Returns the bucket with its newest settings. */
+  private Bucket current(BucketPair pair) throws IOException {
+    return index
+        .findBucket(pair.bucket().name().value())
+        .filter(bucket -> bucket.id().equals(pair.bucket().id()))
+        .orElse(pair.bucket());
+  }
+
+  /**
+   * Reports to a second site how much of this site it has.
+   *
+   * @param state empty if nothing is replicated to the site any more
+   */
+  void report(ReplicationTarget target, Optional<Arrival.State> state) throws InterruptedException {
+    var body = state.map(AdminJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
     try (var client = client(target, 1, REPORT_TIMEOUT)) {
-      var _ = client.send("PUT", report, Headers.EMPTY, new byte[0]);
+      var _ = client.send("PUT", MinioApi.ARRIVAL + settings.store(), Headers.EMPTY, body);
     } catch (IOException unreachable) {
       // The status shows that replication fails. Without the right to report, the others still
       // work.
       LOG.debug("{}: got no report", target.endpoint(), unreachable);
     }
+  }
+
+  /** Returns the bucket at a second site, for comparisons. */
+  TargetBucket targetBucket(BucketPair pair) throws IOException, InterruptedException {
+    var client = connect(pair.target()).comparing.actingFor(pair.bucket().owner());
+    var path = "/" + pair.target().bucket() + ComparisonFormat.QUERY;
+    return request ->
+        ComparisonFormat.decodeResponse(
+            client.send("POST", path, Headers.EMPTY, ComparisonFormat.encode(request)));
+  }
+
+  /** Notes that a target may have lost versions. A step that runs now finds that out itself. */
+  void doubt(BucketPair pair) throws IOException {
+    var turn = turns.computeIfAbsent(pair.id(), _ -> new ReentrantLock());
+    if (!turn.tryLock()) {
+      return;
+    }
+    try {
+      var _ = Verification.read(index, pair.bucket(), pair.target().arn()).doubted().save(index);
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /** Creates the bucket at a second site again, with its settings, if this site has made it. */
+  void restoreBucket(BucketPair pair) throws IOException {
+    if (rules(pair.bucket()).rules().stream()
+        .anyMatch(
+            rule ->
+                rule.id().equals(ReplicatedBuckets.REPLICA_RULE)
+                    && rule.destination().equals(pair.target().arn()))) {
+      var _ = createBucket(current(pair), pair.target(), true);
+    }
+  }
+
+  private ReplicationDocument rules(Bucket bucket) throws IOException {
+    return index
+        .query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION))
+        .map(ReplicationDocument.KIND.parser())
+        .orElse(new ReplicationDocument(List.of()));
+  }
+
+  /** A step of a comparison. */
+  interface Step {
+    /** Returns true if it was the last one. */
+    boolean run(BucketVerifier verifier) throws IOException, InterruptedException;
+  }
+
+  /** Runs a step of a comparison, after any other step of this bucket and target. */
+  boolean compare(BucketPair pair, Step step) throws IOException, InterruptedException {
+    var turn = turns.computeIfAbsent(pair.id(), _ -> new ReentrantLock());
+    turn.lockInterruptibly();
+    try {
+      var bucket = current(pair);
+      var arn = pair.target().arn();
+      var rules = rules(bucket);
+      var count = targets.progress().of(bucket.id(), arn);
+      // A comparison counts the versions that fail by itself.
+      var own = new ReplicationProgress.Count(count.versions(), count.bytes(), new RefusedCount());
+      return step.run(
+          new BucketVerifier(
+              bucket,
+              new VersionStatuses(index, bucket.id(), arn, rules, own.refused()),
+              targetBucket(pair),
+              replica(new BucketPair(bucket, pair.target()), rules, own, _ -> {}),
+              count.refused(),
+              InstantSource.system()));
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /**
+   * Runs a step of the resync after gaps. One from before a restart goes on if no other change was
+   * dropped since. Later gaps need no second resync if comparisons expect existing objects too.
+   */
+  private void resync(BucketPair pair, List<Consumer.Gap> gaps, ResyncSteps steps)
+      throws IOException, InterruptedException {
+    var cause = pair.bucket().epoch() + " " + gaps;
+    boolean mayResume =
+        !steps.isFirst() || rules(pair.bucket()).rules().stream().allMatch(Rule::copiesExisting);
+    if (!compare(pair, verifier -> verifier.resync(cause, mayResume, steps::isTimeUp))) {
+      // The cursor is in the index.
+      steps.pauseAt(new ResyncSteps.Cursor(true, "", 0, 0));
+    }
+  }
+
+  private BucketReplica replica(
+      BucketPair pair,
+      ReplicationDocument rules,
+      ReplicationProgress.Count count,
+      BucketReplica.Resync resync)
+      throws IOException, InterruptedException {
+    var target = pair.target();
+    var connection = connect(target);
+    return new BucketReplica(
+        index,
+        pair.bucket(),
+        target,
+        rules,
+        targets::kmsKeyName,
+        connection.client.actingFor(pair.bucket().owner()),
+        stored,
+        count,
+        connection.parallelCount,
+        memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB)),
+        throttle(target),
+        resync);
   }
 
   private BackupFolder folder(Connection connection, ReplicationTarget target, Form.Backup form) {
@@ -298,21 +434,11 @@ public final class Replication implements Consumers {
       var buffers = memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB));
       var consumer =
           switch (target.form()) {
-            case Form.Replica() ->
-                new BucketReplica(
-                    index,
-                    bucket,
-                    target,
-                    document,
-                    targets::kmsKeyName,
-                    owner,
-                    connection.client.actingFor(bucket.owner()),
-                    stored,
-                    targets.progress().of(bucket.id(), name),
-                    connection.parallelCount,
-                    buffers,
-                    throttle(target),
-                    steps);
+            case Form.Replica() -> {
+              var pair = new BucketPair(bucket, target);
+              var count = targets.progress().of(bucket.id(), name);
+              yield replica(pair, document, count, gaps -> resync(pair, gaps, steps));
+            }
             case Form.Backup form ->
                 new BucketBackup(
                     index,

@@ -2,6 +2,8 @@ package ninebark.gateway.remote.replication;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,6 +31,7 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
 
   private final Index index;
   private final IdentityReplication identities;
+  private final AntiEntropy antiEntropy;
   private final ReplicationTargets targets;
   private final BackgroundLoop loop =
       new BackgroundLoop("replication report", Duration.ofSeconds(5), this::run);
@@ -53,7 +56,12 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
     private static final State NOTHING = new State(List.of(), List.of(), Map.of());
   }
 
-  ReplicationReports(Index index, IdentityReplication identities, ReplicationTargets targets) {
+  ReplicationReports(
+      Index index,
+      IdentityReplication identities,
+      AntiEntropy antiEntropy,
+      ReplicationTargets targets) {
+    this.antiEntropy = antiEntropy;
     this.index = index;
     this.identities = identities;
     this.targets = targets;
@@ -124,8 +132,13 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
                 refused.put(copy, sum);
               }
             });
+    var named = new HashSet<List<String>>();
     var failures =
-        Stream.concat(targets.progress().failures().get().stream(), identities.failures().stream())
+        Stream.of(
+                targets.progress().failures().get(), antiEntropy.failures(), identities.failures())
+            .flatMap(List::stream)
+            .filter(failure -> named.add(List.of(failure.bucket(), failure.consumer())))
+            .sorted(Comparator.comparing(ChangeSender.Failure::since))
             .toList();
     return new State(identities.state(), failures, refused);
   }

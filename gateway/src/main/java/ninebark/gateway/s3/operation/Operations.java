@@ -79,6 +79,7 @@ public final class Operations {
           case DELETE_OBJECT -> new DeleteObject(backend);
           case DELETE_OBJECTS -> new DeleteObjects(backend);
           case COPY_OBJECT -> new CopyObject(backend);
+          case COMPARE_VERSIONS -> new CompareVersions(backend);
           case RESTORE_VERSIONS -> new RestoreVersions(backend);
           case STORE_VERSIONS -> new StoreVersions(backend);
           case RESTORE_OBJECT -> new RestoreObject(backend);

@@ -61,6 +61,8 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
           Query.ListVersions _,
           Query.ListChangedObjects _,
           Query.ListLifecycleCandidates _,
+          Query.ListVersionStates _,
+          Query.ListTombstones _,
           Query.OfRoot<?> _,
           Query.OfReplica<?> _,
           Query.OfAllPartitions<?> _ ->

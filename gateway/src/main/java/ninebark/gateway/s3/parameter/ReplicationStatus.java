@@ -3,21 +3,23 @@ package ninebark.gateway.s3.parameter;
 import java.io.IOException;
 import java.util.Optional;
 import ninebark.gateway.protocol.document.ReplicationDocument;
-import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
-import ninebark.metadata.SettingTimes;
+import ninebark.metadata.ReplicationMark;
 
-/** Finds out whether an object was replicated to the targets that its bucket's rules name. */
+/**
+ * The replication status of a version, as S3 shows it. COMPLETED and FAILED are stored facts. Only
+ * PENDING is computed, from the cursors of the targets.
+ */
 public final class ReplicationStatus {
-  public static final String HEADER = "x-amz-replication-status";
+  public static final String HEADER = ReplicationMark.HEADER;
 
   /** The value for objects that a source has replicated to this store. It is stored with them. */
-  public static final String REPLICA = "REPLICA";
+  public static final String REPLICA = Header.REPLICA.value();
 
   private static final String PENDING = "PENDING";
   private static final String COMPLETED = "COMPLETED";
@@ -26,60 +28,53 @@ public final class ReplicationStatus {
 
   /** Returns true if a source has replicated the object to this store. */
   public static boolean isReplica(ObjectInfo object) {
-    return object.headers().contains(new Header(HEADER, REPLICA));
+    return object.headers().contains(Header.REPLICA);
   }
 
   /**
-   * Returns the value of the header for an object that was written here; empty without a rule, and
-   * if the value is stored with the object.
+   * Returns PENDING or COMPLETED. Returns nothing for a version that is not replicated, and if
+   * {@link Header#shown} has its status.
    */
   public static Optional<String> of(Backend backend, Bucket bucket, ObjectInfo object)
       throws IOException {
-    if (!bucket.isReplicated()
-        || object.headers().stream().anyMatch(header -> header.name().equals(HEADER))) {
+    if (!bucket.isReplicated() || isReplica(object)) {
       return Optional.empty();
     }
+    var marks = ReplicationMark.all(object.headers());
     var rules = backend.documents().find(bucket, ReplicationDocument.KIND);
     var feed = backend.query(new Query.FindFeed(bucket.id(), object.key()));
-    if (rules.isEmpty() || feed.isEmpty()) {
+    if (rules.isEmpty() || feed.isEmpty() || marks.stream().anyMatch(ReplicationMark::hasFailed)) {
       return Optional.empty();
     }
-    var selecting =
-        feed.get().positions().keySet().stream()
-            .flatMap(arn -> rules.get().ruleFor(arn, object.key().value(), object.tags()).stream())
-            .toList();
-    boolean isOld =
-        !selecting.stream().allMatch(Rule::copiesExisting)
-            && isOlderThanRules(backend, bucket, object);
-    var slowest =
-        selecting.stream()
-            .filter(rule -> rule.copiesExisting() || !isOld)
-            .mapToLong(rule -> feed.get().positions().get(rule.destination()))
-            .min();
-    if (slowest.isEmpty()) {
-      return Optional.empty();
+    boolean isConfirmed = false;
+    for (var cursor : feed.get().positions().entrySet()) {
+      var rule = rules.get().ruleFor(cursor.getKey(), object.key().value(), object.tags());
+      boolean hasMark = marks.stream().anyMatch(mark -> mark.target().equals(cursor.getKey()));
+      // A target that is resynced may be a new one at the same address.
+      if (rule.isPresent()
+          && (cursor.getValue() == ChangeFeed.NOTHING
+              || (!hasMark
+                  && (rule.get().copiesExisting()
+                      || waits(backend, feed.get(), cursor.getValue(), object))))) {
+        return Optional.of(PENDING);
+      }
+      isConfirmed |= hasMark;
     }
-    return Optional.of(
-        hasArrived(backend, feed.get(), slowest.getAsLong(), object) ? COMPLETED : PENDING);
+    return isConfirmed ? Optional.of(COMPLETED) : Optional.empty();
   }
 
-  private static boolean isOlderThanRules(Backend backend, Bucket bucket, ObjectInfo object)
+  /** Returns true if the feed may still have the version for a target. */
+  private static boolean waits(Backend backend, ChangeFeed feed, long cursor, ObjectInfo object)
       throws IOException {
-    var times =
-        SettingTimes.parse(
-            backend.query(new Query.ReadDocument(bucket.id(), SettingTimes.DOCUMENT)));
-    return object.lastModified().isBefore(times.of(ReplicationDocument.KIND.name().kind()));
-  }
-
-  private static boolean hasArrived(
-      Backend backend, ChangeFeed feed, long position, ObjectInfo object) throws IOException {
-    if (position == ChangeFeed.NOTHING) {
-      return false;
+    if (cursor < feed.removed() || cursor == feed.last()) {
+      return cursor < feed.removed();
     }
-    return position == feed.last()
-        || backend
-            .query(new Query.ListChanges(feed.partition(), feed.bucket().id(), position, 1))
-            .stream()
-            .allMatch(oldest -> object.lastModified().isBefore(oldest.time()));
+    // If the cursor has moved meanwhile, the target has confirmed the version since it was read.
+    return backend
+        .query(new Query.ListChanges(feed.partition(), feed.bucket().id(), cursor, 1))
+        .stream()
+        .allMatch(
+            oldest ->
+                oldest.sequence() > cursor + 1 || !object.lastModified().isBefore(oldest.time()));
   }
 }

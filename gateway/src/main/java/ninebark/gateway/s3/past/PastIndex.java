@@ -96,6 +96,8 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
           Query.ListVersions _,
           Query.ListChangedObjects _,
           Query.ListLifecycleCandidates _,
+          Query.ListVersionStates _,
+          Query.ListTombstones _,
           Query.OfRoot<?> _,
           Query.OfReplica<?> _,
           Query.OfAllPartitions<?> _ ->

@@ -38,7 +38,10 @@ import ninebark.metadata.SettingTimes;
 public record ReplicatedSettings(Index index, Destinations destinations) {
   /** Settings that each site has for itself: they say what it sends elsewhere. */
   private static final Set<String> OWN =
-      Set.of(DocumentName.REPLICATION.kind(), LoggingDocument.KIND.name().kind());
+      Set.of(
+          DocumentName.REPLICATION.kind(),
+          SettingTimes.REPLICATION_RULES,
+          LoggingDocument.KIND.name().kind());
 
   private static final String NONE = "-";
 

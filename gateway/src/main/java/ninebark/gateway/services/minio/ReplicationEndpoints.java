@@ -5,11 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Map;
+import java.util.regex.Pattern;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
-import ninebark.gateway.http.message.HttpDates;
 import ninebark.gateway.s3.S3Response;
-import ninebark.gateway.s3.targets.Arrival;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicatedSettings;
 import ninebark.gateway.s3.targets.ReplicationTarget;
@@ -17,9 +16,7 @@ import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.minio.MinioCall.Endpoint;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
-import ninebark.metadata.Report;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -35,6 +32,9 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
 
   /** The call by which another Ninebark reports how far its changes have arrived here. */
   static final String ARRIVAL = "ninebark-report-arrival";
+
+  private static final Pattern SITE = Pattern.compile("[0-9a-f-]{1,36}");
+  private static final int MAX_REPORT_BYTES = 1 << 20;
 
   /** Adds the endpoints by method and name. */
   void addTo(Map<String, Endpoint> endpoints) {
@@ -83,19 +83,21 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
 
   private S3Response saveArrival(MinioCall call) throws IOException {
     call.authorize(AdminAction.IMPORT_IDENTITIES);
-    var complete =
-        call.optional("complete")
-            .map(
-                text ->
-                    HttpDates.parseXml(text)
-                        .orElseThrow(() -> MinioCall.invalid("The time is not valid.")));
+    var site = call.required("site");
+    if (!SITE.matcher(site).matches() || call.body().length > MAX_REPORT_BYTES) {
+      throw MinioCall.invalid("The report is not valid.");
+    }
+    if (call.body().length == 0) {
+      Arrival.forget(index, site);
+      return S3Response.ok();
+    }
     var address = call.conditions().of("aws:sourceip").stream().findFirst().orElse("another site");
-    var _ =
-        index.submit(
-            new Command.SaveReport(
-                new Report(
-                    Arrival.REPORT + call.required("site"),
-                    AdminJson.write(new Arrival(address, complete)))));
+    try {
+      var state = AdminJson.read(call.json().toString(), Arrival.State.class);
+      new Arrival(site, address, call.now(), state).save(index);
+    } catch (JacksonException malformed) {
+      throw MinioCall.invalid("The report is not valid.");
+    }
     return S3Response.ok();
   }
 

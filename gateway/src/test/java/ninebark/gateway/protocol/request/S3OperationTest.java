@@ -28,8 +28,8 @@ class S3OperationTest {
   }
 
   @Test
-  void the_table_has_all_operations_of_the_s3_model_and_fourteen_others() {
-    assertThat(S3Operation.values()).hasSize(112 + 14);
+  void the_table_has_all_operations_of_the_s3_model_and_fifteen_others() {
+    assertThat(S3Operation.values()).hasSize(112 + 15);
     assertThat(Arrays.stream(S3Operation.values()).map(S3Operation::label)).doesNotHaveDuplicates();
   }
 

@@ -17,16 +17,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.events.feed.ChangeRefusedException;
-import ninebark.gateway.events.feed.ResyncSteps;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.remote.copy.Throttle;
@@ -45,7 +42,6 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
-import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
@@ -77,8 +73,6 @@ class BucketReplicaTest {
       ((Reply.CreateBucket.Created)
               index.submit(new Command.CreateBucket(new BucketName("photos"), OWNER, "us-east-1")))
           .bucket();
-
-  private ResyncSteps steps = new ResyncSteps(Duration.ofHours(1));
 
   /** The target. While a copy arrives, a client deletes its version. */
   private void serve(HttpExchange exchange, VersionId version) throws IOException {
@@ -216,110 +210,6 @@ class BucketReplicaTest {
             assertThatThrownBy(() -> replica.receive(deletion)).isInstanceOf(IOException.class));
   }
 
-  @Test
-  void a_version_that_each_resync_finds_refused_is_counted_and_reported_once() throws Exception {
-    var version = put(1);
-    index.submit(new Command.WatchChanges(bucket.id()));
-    var listed =
-        """
-        <Version><Key>k</Key><VersionId>%s</VersionId><ETag>e</ETag>
-        <Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Version>
-        """
-            .formatted(version.text());
-
-    with(
-        exchange -> listAndRefuse(exchange, listed),
-        replica -> {
-          replica.resync(List.of());
-          replica.resync(List.of());
-        });
-
-    assertThat(count.refused().sum()).isEqualTo(1);
-    assertThat(index.query(new Query.ListChanges(0, bucket.id(), 0, 10)))
-        .extracting(Change::kind)
-        .containsExactly(Change.Kind.FAIL_REPLICATION);
-  }
-
-  @Test
-  void a_resync_ends_although_many_delete_markers_are_refused() throws Exception {
-    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
-    var markers = new StringBuilder();
-    for (int number = 100; number < 250; number++) {
-      markers.append(addMarker("k" + number));
-    }
-
-    with(
-        exchange ->
-            listAndRefuse(
-                exchange,
-                exchange.getRequestURI().getPath().startsWith("/copy") ? "" : markers.toString()),
-        replica -> replica.resync(List.of()));
-
-    assertThat(count.refused().sum()).isEqualTo(150);
-  }
-
-  /** Adds a delete marker, and returns its entry in a listing. */
-  private String addMarker(String key) {
-    var delete = new Command.DeleteObject(bucket.id(), new ObjectKey(key), Precondition.NONE);
-    var added = (Reply.DeleteObject.MarkerAdded) index.submit(delete);
-    return """
-    <DeleteMarker><Key>%s</Key><VersionId>%s</VersionId>
-    <LastModified>2026-01-01T00:00:00Z</LastModified></DeleteMarker>
-    """
-        .formatted(key, added.version().text());
-  }
-
-  @Test
-  void a_resync_goes_on_behind_its_finished_keys_and_counts_each_refusal_once() throws Exception {
-    index.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
-    var markers = new TreeMap<String, String>();
-    List.of("a", "b", "c").forEach(key -> markers.put(key, addMarker(key)));
-    steps = new ResyncSteps(Duration.ZERO);
-    var isDown = new AtomicBoolean();
-
-    with(
-        exchange -> {
-          var uri = exchange.getRequestURI();
-          if (isDown.get() && !exchange.getRequestMethod().equals("GET")) {
-            exchange.sendResponseHeaders(501, -1);
-            exchange.close();
-          } else if (uri.getPath().equals("/photos")) {
-            var after = uri.getQuery().replaceFirst("^.*?(key-marker=|$)", "");
-            requests.add(after);
-            listAndRefuse(exchange, String.join("", markers.tailMap(after, false).values()));
-          } else {
-            listAndRefuse(exchange, "");
-          }
-        },
-        replica -> {
-          assertThat(steps.runNext(replica, List.of())).isFalse();
-          isDown.set(true);
-          assertThatThrownBy(() -> steps.runNext(replica, List.of()))
-              .isInstanceOf(IOException.class);
-          isDown.set(false);
-          assertThat(steps.runNext(replica, List.of())).isFalse();
-          assertThat(steps.runNext(replica, List.of())).isFalse();
-          assertThat(steps.runNext(replica, List.of())).isTrue();
-        });
-
-    assertThat(requests).containsExactly("", "a", "a", "b", "c");
-    assertThat(count.refused().sum()).isEqualTo(3);
-  }
-
-  /** Both stores. Each lists versions, and refuses all other requests. */
-  private static void listAndRefuse(HttpExchange exchange, String versions) throws IOException {
-    try (exchange) {
-      if (!exchange.getRequestMethod().equals("GET")
-          || !exchange.getRequestURI().toString().contains("versions=")) {
-        exchange.sendResponseHeaders(403, -1);
-        return;
-      }
-      var listing = "<ListVersionsResult>" + versions + "</ListVersionsResult>";
-      exchange.sendResponseHeaders(200, 0);
-      exchange.getResponseBody().write(listing.getBytes(StandardCharsets.UTF_8));
-    }
-  }
-
   private void copy(VersionId version, HttpHandler stores) throws Exception {
     var change = change(Change.Kind.COMPLETE_UPLOAD, version);
     with(stores, replica -> assertThat(replica.receive(change)).isTrue());
@@ -354,13 +244,12 @@ class BucketReplicaTest {
               new ReplicationDocument(List.of(rule)),
               name -> name,
               store,
-              store,
               new StoredBytes(counted(), cipher, null),
               count,
               1,
               new FairSemaphore(1 << 20),
               new Throttle(0),
-              steps);
+              _ -> {});
       test.accept(replica);
     } finally {
       server.stop(0);
