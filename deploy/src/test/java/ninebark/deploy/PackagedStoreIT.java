@@ -20,7 +20,7 @@ class PackagedStoreIT {
   @Test
   void objects_survive_kill_nine_and_the_loss_of_an_az(@TempDir Path folder) throws Exception {
     var data = folder.resolve("data");
-    try (var store = StoreProcess.start(data, StoreProcess.Options.PLAIN);
+    try (var store = StoreProcess.startUntrained(data);
         var s3 = store.client()) {
       s3.createBucket(create -> create.bucket("first"));
       for (int length : LENGTHS) {
@@ -33,7 +33,7 @@ class PackagedStoreIT {
     assertThat(az).isNotEmptyDirectory();
     Folders.delete(az);
 
-    try (var store = StoreProcess.start(data, StoreProcess.Options.PLAIN);
+    try (var store = StoreProcess.startUntrained(data);
         var s3 = store.client()) {
       assertThat(s3.listObjectsV2(list -> list.bucket("first")).contents())
           .extracting(S3Object::key)

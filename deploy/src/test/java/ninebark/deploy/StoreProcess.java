@@ -107,6 +107,11 @@ public final class StoreProcess implements AutoCloseable {
     return started(launch(data, options));
   }
 
+  /** Starts the store without the cache of classes, whose training pays off only in many tests. */
+  static StoreProcess startUntrained(Path data) throws IOException {
+    return started(launch(data, Options.PLAIN, new String[0]));
+  }
+
   private static StoreProcess started(StoreProcess process) throws IOException {
     try {
       process.await();
