@@ -17,6 +17,8 @@ import ninebark.gateway.client.ListedVersion;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.PercentCoding;
+import ninebark.gateway.remote.copy.SourceBucket;
+import ninebark.gateway.remote.copy.VersionCopier;
 
 /**
  * Everything that S3 shows of the versions of a bucket with {@link KindsOfVersions}.
@@ -24,6 +26,9 @@ import ninebark.gateway.http.message.PercentCoding;
  * @param versions the facts of each version, by their names
  */
 record BucketFacts(Map<Place, Map<String, String>> versions) {
+  /** The fact in which a version differs that only one side has. */
+  static final String EVERYTHING = "everything";
+
   /** Headers that describe the response or the bucket's rules, and not the version. */
   private static final Set<String> IGNORED =
       Set.of(
@@ -91,7 +96,7 @@ record BucketFacts(Map<Place, Map<String, String>> versions) {
               }
             });
     facts.put("bytes", Bodies.sha256(read(store, target, key)));
-    facts.put("tags", text(read(store, target + "&tagging=", Headers.EMPTY)));
+    facts.put("tags", VersionCopier.tags(store, new SourceBucket(bucket, true, ""), version, head));
     facts.put("ACL", text(read(store, target + "&acl=", Headers.EMPTY)));
     var parts = key.and(KindsOfVersions.headers("x-amz-object-attributes", "ObjectParts"));
     facts.put("parts", text(read(store, target + "&attributes=", parts)));
@@ -142,7 +147,7 @@ record BucketFacts(Map<Place, Map<String, String>> versions) {
             .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
   }
 
-  /** Returns what a copy has changed. A version that only one side has differs in "everything". */
+  /** Returns what a copy has changed. */
   List<Difference> differences(BucketFacts copy) {
     var found = new ArrayList<Difference>();
     for (var place : union(versions.keySet(), copy.versions.keySet())) {
@@ -150,7 +155,7 @@ record BucketFacts(Map<Place, Map<String, String>> versions) {
       var before = versions.getOrDefault(place, Map.of());
       var after = copy.versions.getOrDefault(place, Map.of());
       if (before.isEmpty() || after.isEmpty()) {
-        found.add(new Difference(kind, "everything", place.toString()));
+        found.add(new Difference(kind, EVERYTHING, place.toString()));
         continue;
       }
       for (var fact : union(before.keySet(), after.keySet())) {

@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.admin.migrate.MigrateCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.gateway.client.AdminConnection;
 import ninebark.gateway.client.ClientKey;
@@ -27,6 +29,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ProcessRole;
@@ -35,6 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -49,10 +53,14 @@ class CopyTableTest {
   private static final String CLASSES =
       "classes: {%s: {compression: zstd}}\n".formatted(KindsOfVersions.COMPRESSING_CLASS);
 
+  private static final String OTHER_SCHEME =
+      CLASSES.replace(
+          "classes: {",
+          "classes: {STANDARD: {scheme: \"RS(2,2)\", survives-disks-count: 2, survives-azs-count: 2}, ");
   private static final String BUCKET = "table";
 
-  /** Bytes after which the link to the second site breaks: in the middle of a large object. */
-  private static final int CUT_BYTES = 4 << 20;
+  /** Bytes after which a request to the second site stands still: within each large object. */
+  private static final int STALL_BYTES = 4 << 20;
 
   @TempDir private Path folder;
   private final List<Site> sites = new ArrayList<>();
@@ -152,7 +160,8 @@ class CopyTableTest {
    */
   private record Listed(Optional<String> kind, String fact) {
     boolean covers(BucketFacts.Difference difference) {
-      return fact.equals(difference.fact()) && kind.stream().allMatch(difference.kind()::equals);
+      return List.of(difference.fact(), BucketFacts.EVERYTHING).contains(fact)
+          && kind.stream().allMatch(difference.kind()::equals);
     }
   }
 
@@ -225,10 +234,11 @@ class CopyTableTest {
         TIMEOUT, () -> assertAsDocumented("second site", originals, second.facts(bucket)));
   }
 
-  /** Restarts both sites as soon as the link between them is cut. */
-  private void restartWhenCut(NetworkLink link, Site second) throws Exception {
-    Await.await(TIMEOUT, link::isCut);
+  /** Restarts both sites as soon as a transfer between them stands still. */
+  private void restartWhenStalled(NetworkLink link, Site second) throws Exception {
+    Await.await(TIMEOUT, link::hasStalled);
     first.store.close();
+    link.cut();
     second.restart(CLASSES);
     link.leadTo(second.store.endpoint());
     link.repair();
@@ -245,10 +255,10 @@ class CopyTableTest {
       replicate("start", "--to", link.address().toString());
       Await.await(TIMEOUT, () -> BucketFacts.list(second.client, "live").size() == 2);
 
-      link.cutAfter(CUT_BYTES);
+      link.stallAfter(STALL_BYTES);
       live.write().change();
       resynced.write();
-      restartWhenCut(link, second);
+      restartWhenStalled(link, second);
       awaitReplicas(second, "live");
       awaitVersions(second, "resync");
 
@@ -256,9 +266,9 @@ class CopyTableTest {
       resynced.change();
       lose(second, "resync", "multipart", "in the index", "archived", "a//b", "annotated");
       first.versions("first").create().write().change();
-      link.cutAfter(CUT_BYTES);
+      link.stallAfter(STALL_BYTES);
       replicate("start", "--to", link.address().toString());
-      restartWhenCut(link, second);
+      restartWhenStalled(link, second);
       awaitReplicas(second, "first");
       awaitReplicas(second, "resync");
     }
@@ -268,6 +278,119 @@ class CopyTableTest {
       assertThat(read(second, "live", key)).isEqualTo(read(first, "live", key));
     }
     assertThat(second.client.document("/first?uploads=").all("Upload")).isEmpty();
+  }
+
+  @Test
+  void each_kind_stays_the_same_while_the_store_moves_or_recovers_it() throws Exception {
+    startFirst();
+    var versions = first.versions(BUCKET).create().write().change();
+    var before = first.facts(BUCKET);
+
+    reencode();
+    assertAsDocumented("re-encoding", before, first.facts(BUCKET));
+
+    recoverIndex();
+    assertAsDocumented("recover index", before, first.facts(BUCKET));
+
+    transition(versions);
+    assertAsDocumented("transition", before, first.facts(BUCKET));
+  }
+
+  private void reencode() throws Exception {
+    first.restart(OTHER_SCHEME + "lifecycle: {transition-bytes-per-second: 1 MiB}");
+    CommandOutput.printed(0, "reencode", "STANDARD", "--admin", first.store.admin());
+    first.restart(OTHER_SCHEME);
+    Waiting.awaitAsserted(TIMEOUT, () -> assertThat(reencoding().toString()).contains("finished"));
+    assertThat(reencoding().required("reencodedVersions").asLong()).isGreaterThan(10);
+  }
+
+  private JsonNode reencoding() throws Exception {
+    var admin =
+        new AdminClient(URI.create("http://" + first.store.admin()), Optional.empty(), () -> ROOT);
+    return JsonMapper.shared()
+        .readTree(admin.query("/reencoding", Map.of()))
+        .required("reencodings")
+        .valueStream()
+        .filter(each -> each.required("storageClass").asString().equals("STANDARD"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Recovers the index from a snapshot that has all versions. */
+  private void recoverIndex() throws Exception {
+    first.store.close();
+    try (var store = TestStore.start(first.data, OTHER_SCHEME + "snapshots: {interval: 300 ms}")) {
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") >= 1);
+    }
+    Folders.delete(first.data.resolve("index"));
+    try (var files = Files.walk(first.data)) {
+      for (var mirror : files.filter(file -> file.endsWith("index-mirror")).toList()) {
+        Folders.delete(mirror);
+      }
+    }
+    CommandOutput.printed(0, "recover", "index", "--data", first.data.toString());
+    first.start(OTHER_SCHEME);
+  }
+
+  private void transition(KindsOfVersions versions) throws Exception {
+    versions.configure(
+        "lifecycle",
+        """
+        <LifecycleConfiguration><Rule><Status>Enabled</Status>
+          <Filter><ObjectSizeGreaterThan>1</ObjectSizeGreaterThan></Filter>
+          <Transition><Days>0</Days><StorageClass>GLACIER_IR</StorageClass></Transition>
+          <NoncurrentVersionTransition><NoncurrentDays>1</NoncurrentDays>
+            <StorageClass>GLACIER_IR</StorageClass></NoncurrentVersionTransition>
+        </Rule></LifecycleConfiguration>
+        """);
+    first.restart(
+        OTHER_SCHEME + "lifecycle: {day-length: 1 s, transition-bytes-per-second: 1 MiB}");
+    long all = standardCount();
+    Await.await(TIMEOUT, () -> standardCount() < all || standardCount() == 1);
+    first.restart(OTHER_SCHEME + "lifecycle: {day-length: 1 s}");
+    // The rule does not select the empty object.
+    Await.await(TIMEOUT, () -> standardCount() == 1);
+  }
+
+  private long standardCount() throws Exception {
+    return first
+        .client
+        .document("/" + BUCKET + "?versions=&encoding-type=url")
+        .all("Version")
+        .stream()
+        .filter(version -> version.required("StorageClass").equals("STANDARD"))
+        .count();
+  }
+
+  @Test
+  void a_migration_and_a_restore_of_the_past_keep_each_kind() throws Exception {
+    startFirst();
+    var versions = first.versions(BUCKET).create().write().change();
+    var before = first.facts(BUCKET);
+
+    var second = new Site("second", CLASSES);
+    var migrate = List.of("--from", "" + first.link.address(), "--data", "" + second.data);
+    var printed = CommandOutput.withExitCode(new MigrateCommand(environment()), migrate);
+    assertThat(printed).startsWith("1 ").contains("SSE-C", "archived");
+    second.restart(CLASSES);
+    assertAsDocumented("migrate", before, second.facts(BUCKET));
+
+    Waiting.awaitNextMillisecond();
+    var moment = Instant.now().toString();
+    Waiting.awaitNextMillisecond();
+    versions.overwrite();
+    first.restart(CLASSES);
+    CommandOutput.printed(
+        1,
+        "restore",
+        "s3://" + BUCKET,
+        "--at",
+        moment,
+        "--delete",
+        "--yes",
+        "--data",
+        "" + first.data);
+    assertAsDocumented("restore --at", before.current(), first.facts(BUCKET).current());
   }
 
   @Test

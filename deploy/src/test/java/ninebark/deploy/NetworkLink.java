@@ -10,14 +10,17 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 
 /** Passes connections on to a server until it is cut. Threads: safe. */
 final class NetworkLink implements AutoCloseable {
   private final ServerSocket listener;
   private volatile URI server;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-  private final AtomicLong bytesUntilCut = new AtomicLong(Long.MAX_VALUE);
+  private volatile long maxRequestBytes = Long.MAX_VALUE;
+  private volatile boolean hasStalled;
   private volatile boolean isCut;
   private volatile Duration delay = Duration.ZERO;
 
@@ -43,8 +46,9 @@ final class NetworkLink implements AutoCloseable {
         }
         var target = connect(client);
         open.add(target);
-        Thread.ofVirtual().start(() -> passLate(client, target));
-        Thread.ofVirtual().start(() -> pass(target, client));
+        var requestBytes = new AtomicLong();
+        Thread.ofVirtual().start(() -> passRequests(client, target, requestBytes));
+        Thread.ofVirtual().start(() -> pass(target, client, _ -> requestBytes.set(0)));
       } catch (IOException closed) {
         // The link was closed, or the server does not respond.
       }
@@ -60,22 +64,28 @@ final class NetworkLink implements AutoCloseable {
     }
   }
 
-  private void passLate(Socket from, Socket to) {
+  private void passRequests(Socket from, Socket to, AtomicLong requestBytes) {
     Pace.pause(delay);
-    pass(from, to);
+    pass(
+        from,
+        to,
+        count -> {
+          if (requestBytes.addAndGet(count) > maxRequestBytes) {
+            hasStalled = true;
+            Waiting.await(Duration.ofHours(1), from::isClosed);
+          }
+        });
   }
 
-  private void pass(Socket from, Socket to) {
+  private static void pass(Socket from, Socket to, IntConsumer onRead) {
     try (from;
         to) {
       from.setTcpNoDelay(true);
       var bytes = new byte[16 << 10];
       var in = from.getInputStream();
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
+        onRead.accept(count);
         to.getOutputStream().write(bytes, 0, count);
-        if (bytesUntilCut.addAndGet(-count) < 0) {
-          cut();
-        }
       }
     } catch (IOException cut) {
       // Both ends are closed.
@@ -88,13 +98,13 @@ final class NetworkLink implements AutoCloseable {
     open.clear();
   }
 
-  /** Cuts the link when it has passed so many more bytes. */
-  void cutAfter(long bytes) {
-    bytesUntilCut.set(bytes);
+  /** Passes only so many bytes of each request, until the link is repaired. */
+  void stallAfter(long bytes) {
+    maxRequestBytes = bytes;
   }
 
-  boolean isCut() {
-    return isCut;
+  boolean hasStalled() {
+    return hasStalled;
   }
 
   /** Passes new connections to another address, as after a restart of the server. */
@@ -108,7 +118,8 @@ final class NetworkLink implements AutoCloseable {
   }
 
   void repair() {
-    bytesUntilCut.set(Long.MAX_VALUE);
+    maxRequestBytes = Long.MAX_VALUE;
+    hasStalled = false;
     isCut = false;
   }
 
