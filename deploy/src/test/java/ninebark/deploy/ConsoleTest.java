@@ -611,7 +611,7 @@ class ConsoleTest {
               await click('dialog button', 'Done');
               await find('h2', '%s');
               await find('td', 'users and rights');
-              await find('tr:has(a) .state.ok');
+              await find('tr:has(a):has(.state.ok)', ' ago');
               return document.body.innerHTML + await (await fetch('/console/ninebark/replication/setup')).text();
               """
                   .formatted(StoreProcess.SECRET_KEY, link.address()));

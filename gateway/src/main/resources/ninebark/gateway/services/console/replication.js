@@ -5,6 +5,7 @@ import {ago, count, number, span, time} from './format.js';
 import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 5;
+const MAX_LISTED = 100;
 
 // As in 'ninebark replicate status'.
 const LATE_SECONDS = 10;
@@ -54,14 +55,48 @@ function stateOf(row) {
   if (row.failure) return ['critical', `fails: ${row.failure}`];
   if (row.waiting === undefined) return ['none', 'what exists already is being replicated'];
   if (row.delaySeconds >= LATE_SECONDS) return ['warning', 'late'];
-  return row.refused > 0 ? ['warning', `${count(row.refused, 'version')} cannot be replicated`] : ['ok', 'ok'];
+  if (row.refused > 0) return ['warning', 'incomplete'];
+  return row.isCompared && row.verifiedSeconds === undefined ? ['none', 'being compared'] : ['ok', 'ok'];
 }
 
+const stateColumn = of => ({name: 'state', of: row => html`<${State} level=${of(row)[0]}>${of(row)[1]}<//>`});
+const verified = seconds => (seconds === undefined ? 'not yet' : `${span(seconds)} ago`);
+
 const PROGRESS = [
-  {name: 'state', of: row => html`<${State} level=${stateOf(row)[0]}>${stateOf(row)[1]}<//>`},
-  {name: 'waiting changes', number: true, of: row => (row.waiting === undefined ? '–' : number(row.waiting))},
+  stateColumn(stateOf),
+  {name: 'waiting', number: true, of: row => (row.waiting === undefined ? '–' : number(row.waiting))},
   {name: 'behind by', number: true, of: row => span(row.delaySeconds)},
+  {name: 'missing', number: true, of: row => html`<${Missing} total=${row.refused} bucket=${row.bucket} target=${row.target} />`},
+  {name: 'verified equal', number: true, of: row => (row.isCompared ? verified(row.verifiedSeconds) : '–')},
 ];
+
+/** The number of versions that could not be replicated, which opens their list. Without a bucket, those that this site lacks. */
+function Missing({total, bucket, target}) {
+  const [isOpen, setOpen] = useState(false);
+  return html`${total > 0 ? html`<button class="link" onClick=${() => setOpen(true)}>${count(total, 'version')}</button>` : '0'}
+    ${isOpen && html`<${MissingList} bucket=${bucket} target=${target} onClose=${() => setOpen(false)} />`}`;
+}
+
+function MissingList({bucket, target, onClose}) {
+  const found = useData(async () => {
+    const versions = [];
+    let after;
+    do {
+      const page = await admin('/replication/missing', {bucket, after});
+      versions.push(...page.versions.filter(one => !target || one.target === target));
+      after = page.next;
+    } while (after !== undefined && versions.length < MAX_LISTED);
+    return versions.slice(0, MAX_LISTED).map((one, index) => ({...one, name: one.key, key: index}));
+  });
+  return html`<${Dialog} wide title="Missing versions" onClose=${onClose}><${Loaded} from=${found}>${rows => html`
+    <${Table} states caption="Missing versions" rows=${rows} empty="None is named now." columns=${[
+      {name: 'object', of: one => `${one.bucket}/${one.name}`},
+      {name: 'reason', of: one => one.reason},
+      {name: 'version', of: one => html`<code>${one.versionId}</code>`},
+    ]} />
+    <p class="quiet">${rows.length === MAX_LISTED && `These are the first ${MAX_LISTED}. `}At the source, <code>ninebark replicate missing</code> lists all.</p>`}<//>
+  <//>`;
+}
 
 /** A second site or a backup, with the buckets that go there. */
 function Target({rows, users, mayStop, onChange}) {
@@ -99,14 +134,21 @@ export function BucketTargets({bucket}) {
   </section>`;
 }
 
+function arrivalStateOf(one) {
+  if (one.missing > 0) return ['warning', 'incomplete'];
+  if (!one.complete || one.verifiedSeconds === undefined) return ['none', 'versions may still be missing here'];
+  return one.ageSeconds < OLD_SECONDS ? ['ok', 'ok'] : ['warning', 'later changes are missing here'];
+}
+
 /** The sites whose changes are replicated to this one. */
 function Arrivals({arrivals}) {
   return html`<section class="panel"><h2>Replicated to this site</h2>
     <${Table} states caption="Other sites" rows=${arrivals.map((one, key) => ({...one, key}))} columns=${[
       {name: 'from', of: one => one.address},
-      {name: 'state', of: one => (!one.complete ? html`<${State} level="none">what exists already is still arriving<//>`
-        : one.ageSeconds < OLD_SECONDS ? html`<${State} level="ok">ok<//>` : html`<${State} level="warning">later changes are missing here<//>`)},
-      {name: 'all changes until', number: true, of: one => (one.complete ? html`<span title=${ago(one.complete)}>${time(one.complete, true)}</span>` : '–')},
+      stateColumn(arrivalStateOf),
+      {name: 'changes until', number: true, of: one => (one.complete ? html`<span title=${ago(one.complete)}>${time(one.complete, true)}</span>` : '–')},
+      {name: 'missing', number: true, of: one => html`<${Missing} total=${one.missing} />`},
+      {name: 'verified equal', number: true, of: one => verified(one.verifiedSeconds)},
     ]} />
     <${Source} command="replicate status" />
   </section>`;
