@@ -367,10 +367,20 @@ public final class S3Client implements AutoCloseable {
     return true;
   }
 
+  /** Replaces XML's five entities. Numeric references stay: they may be control characters. */
+  private static String unescaped(String text) {
+    return text.replace("&quot;", "\"")
+        .replace("&apos;", "'")
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&amp;", "&");
+  }
+
   private RequestRefusedException refused(
       String method, String target, int status, String document) {
     var code = CODE.matcher(document).results().map(MatchResult::group).findFirst();
-    var message = MESSAGE.matcher(document).results().map(MatchResult::group).findFirst();
+    var message =
+        MESSAGE.matcher(document).results().map(found -> unescaped(found.group())).findFirst();
     return new RequestRefusedException(
         this,
         status,

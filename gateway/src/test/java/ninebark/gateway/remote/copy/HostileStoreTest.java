@@ -72,6 +72,23 @@ class HostileStoreTest {
   }
 
   @Test
+  void the_message_of_an_error_is_readable_and_gets_no_control_characters() {
+    var error =
+        "<Error><Message>&quot;&lt;a&amp;lt;&gt;&quot;&#x1b;</Message></Error>"
+            .getBytes(StandardCharsets.UTF_8);
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(403, error.length);
+            exchange.getResponseBody().write(error);
+          }
+        });
+
+    assertThatThrownBy(() -> store.document("/bucket")).hasMessageEndingWith("\"<a&lt;>\"&#x1b;");
+  }
+
+  @Test
   void an_endless_document_is_a_failure() {
     server.createContext("/", exchange -> sendWithoutEnd(exchange, 200));
 
