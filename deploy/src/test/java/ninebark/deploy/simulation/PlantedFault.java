@@ -58,6 +58,12 @@ enum PlantedFault {
       "NumbersRow.encode(key, count | CROSS_PARTITION)",
       "NumbersRow.encode(key, count)"),
 
+  /** A comparison of two sites overlooks versions that the target has lost. */
+  TRUSTED_TARGET(
+      "gateway/src/main/java/ninebark/gateway/remote/replication/BucketComparison.java",
+      "|| i >= digests.size() || digests.get(i) != range.digest",
+      ""),
+
   /** An object of the past is read as it is now. */
   PRESENT_AS_PAST(
       "gateway/src/main/java/ninebark/gateway/s3/past/PastIndex.java",
