@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +168,12 @@ class SiteRepairTest {
   @Test
   void a_second_site_with_an_old_state_gets_later_versions_and_deletions() throws Exception {
     var deleted = first.put("deleted");
+    var hardened =
+        """
+        {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutBucketVersioning",
+          "Resource": "arn:aws:s3:::photos"}}
+        """;
+    second.s3.putBucketPolicy(r -> r.bucket(BUCKET).policy(hardened));
     awaitEqual();
     second.save();
     first.s3.deleteObject(r -> r.bucket(BUCKET).key("deleted").versionId(deleted));
@@ -178,6 +185,26 @@ class SiteRepairTest {
 
     awaitEqual();
     assertThat(second.versions()).hasSize(2).noneMatch(version -> version.startsWith("deleted"));
+  }
+
+  @Test
+  void a_retention_of_the_target_survives_a_plain_deletion_and_the_source_says_so()
+      throws Exception {
+    var kept = first.put("kept");
+    awaitEqual();
+    second.s3.putObjectLockConfiguration(
+        r -> r.bucket(BUCKET).objectLockConfiguration(c -> c.objectLockEnabled("Enabled")));
+    var until = Instant.now().plus(Duration.ofDays(1));
+    second.s3.putObjectRetention(
+        r ->
+            r.bucket(BUCKET)
+                .key("kept")
+                .retention(l -> l.mode("GOVERNANCE").retainUntilDate(until)));
+
+    first.s3.deleteObject(r -> r.bucket(BUCKET).key("kept").versionId(kept));
+
+    Await.await(TIMEOUT, () -> first.replicate("missing").contains("the target keeps it"));
+    assertThat(second.versions()).contains("kept " + kept);
   }
 
   @Test

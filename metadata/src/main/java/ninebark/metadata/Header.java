@@ -14,9 +14,7 @@ public record Header(String name, String value) {
   /** The header of versions that a source has replicated to this store. */
   public static final Header REPLICA = new Header(ReplicationMark.HEADER, "REPLICA");
 
-  /** The mark of a replica whose tags or ACL a client of this store has changed last. */
-  public static final Header MODIFIED = new Header(ReplicationMark.HEADER, "MODIFIED");
-
+  private static final String CHANGED = "CHANGED ";
   private static final Header FAILED = new Header(ReplicationMark.HEADER, "FAILED");
 
   /** Returns stored headers as clients see them: without marks, but with the status FAILED. */
@@ -32,7 +30,35 @@ public record Header(String name, String value) {
     return stored;
   }
 
+  /** Returns stored headers for a new version, which has not been replicated. */
+  public static List<Header> withoutReplication(List<Header> stored) {
+    return stored.stream().filter(each -> !each.name.equals(ReplicationMark.HEADER)).toList();
+  }
+
+  /**
+   * Returns stored headers with the time at which tags or ACL were changed at this site. By that, a
+   * comparison of two sites lets the last writer win.
+   */
+  public static List<Header> withChangeTime(List<Header> stored, long millis) {
+    var time = new Header(ReplicationMark.HEADER, CHANGED + millis);
+    return Stream.concat(stored.stream().filter(each -> !each.isChangeTime()), Stream.of(time))
+        .toList();
+  }
+
+  /** Returns that time in milliseconds since 1970; 0 if the version has none. */
+  public static long changeTime(List<Header> stored) {
+    return stored.stream()
+        .filter(Header::isChangeTime)
+        .mapToLong(each -> Long.parseLong(each.value.substring(CHANGED.length())))
+        .findFirst()
+        .orElse(0);
+  }
+
+  private boolean isChangeTime() {
+    return name.equals(ReplicationMark.HEADER) && value.startsWith(CHANGED);
+  }
+
   private boolean isMark() {
-    return equals(MODIFIED) || ReplicationMark.of(this).isPresent();
+    return isChangeTime() || ReplicationMark.of(this).isPresent();
   }
 }

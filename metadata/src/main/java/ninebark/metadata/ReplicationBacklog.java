@@ -3,6 +3,7 @@ package ninebark.metadata;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Predicate;
 import ninebark.metadata.Query.VersionName;
 
 /**
@@ -24,8 +25,13 @@ public record ReplicationBacklog(Set<String> targets, Set<VersionName> waiting, 
     ALL_VERSIONS
   }
 
-  /** Reads the backlog. Versions that were listed before this call can be checked with it. */
-  public static ReplicationBacklog read(Index index, Bucket bucket) throws IOException {
+  /**
+   * Reads the backlog. Versions that were listed before this call can be checked with it.
+   *
+   * @param isTarget selects the consumers by their names
+   */
+  public static ReplicationBacklog read(Index index, Bucket bucket, Predicate<String> isTarget)
+      throws IOException {
     var targets = new HashSet<String>();
     var waiting = new HashSet<VersionName>();
     if (!bucket.isReplicated()) {
@@ -33,31 +39,32 @@ public record ReplicationBacklog(Set<String> targets, Set<VersionName> waiting, 
     }
     var feeds = index.query(new Query.FindFeeds(bucket.id()));
     feeds.forEach(feed -> targets.addAll(feed.positions().keySet()));
-    targets.removeIf(name -> !ChangeFeed.isReplication(name));
-    if (feeds.stream().anyMatch(feed -> cursor(feed) < feed.removed())) {
+    targets.removeIf(isTarget.negate());
+    if (feeds.stream().anyMatch(feed -> cursor(feed, targets) < feed.removed())) {
       return new ReplicationBacklog(targets, waiting, Extent.ALL_VERSIONS);
     }
-    if (feeds.stream().mapToLong(feed -> feed.last() - cursor(feed)).sum() > MAX_CHANGES) {
+    if (feeds.stream().mapToLong(feed -> feed.last() - cursor(feed, targets)).sum() > MAX_CHANGES) {
       return new ReplicationBacklog(targets, waiting, Extent.NEW_VERSIONS);
     }
     for (var feed : feeds) {
-      addWaiting(index, feed, waiting);
+      addWaiting(index, feed, targets, waiting);
     }
     return new ReplicationBacklog(targets, waiting, Extent.NO_OTHERS);
   }
 
   /** Returns the cursor of the slowest target. */
-  private static long cursor(ChangeFeed feed) {
+  private static long cursor(ChangeFeed feed, Set<String> targets) {
     return feed.positions().keySet().stream()
-        .filter(ChangeFeed::isReplication)
+        .filter(targets::contains)
         .mapToLong(feed.positions()::get)
         .min()
         .orElse(feed.last());
   }
 
-  private static void addWaiting(Index index, ChangeFeed feed, Set<VersionName> waiting)
+  private static void addWaiting(
+      Index index, ChangeFeed feed, Set<String> targets, Set<VersionName> waiting)
       throws IOException {
-    for (long read = cursor(feed); read < feed.last(); ) {
+    for (long read = cursor(feed, targets); read < feed.last(); ) {
       var changes =
           index.query(
               new Query.ListChanges(feed.partition(), feed.bucket().id(), read, PAGE_CHANGES));

@@ -15,7 +15,7 @@ public record ReplicationMark(String target, State state, String reason) {
   /** The name of the header. Replicas have it too, with the value REPLICA. */
   public static final String HEADER = "x-amz-replication-status";
 
-  private static final int MAX_REASON_LENGTH = 200;
+  private static final int MAX_REASON_LENGTH = 400;
 
   public enum State {
     /** The target has confirmed the version. */

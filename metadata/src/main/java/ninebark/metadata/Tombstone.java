@@ -10,10 +10,25 @@ import java.util.Optional;
  * could not distinguish a version that was deleted here from one that was lost here.
  *
  * @param lastModified of the version; versions without an id differ only in that
- * @param isExpired true if a lifecycle rule removed the version, which each site does for itself
  */
 public record Tombstone(
-    ObjectKey key, VersionId id, Instant lastModified, Instant removed, boolean isExpired) {
+    ObjectKey key, VersionId id, Instant lastModified, Instant removed, Cause cause) {
+  public enum Cause {
+    /** A lifecycle rule, which each site applies for itself. */
+    EXPIRY,
+    DELETION,
+    /** A request that had the right to bypass a governance retention. */
+    BYPASS
+  }
+
+  public Query.VersionName name() {
+    return new Query.VersionName(key, id);
+  }
+
+  public boolean isExpired() {
+    return cause == Cause.EXPIRY;
+  }
+
   /** A target that is restored from an older state keeps the versions that were deleted before. */
   public static final Duration KEPT_FOR = Duration.ofDays(90);
 

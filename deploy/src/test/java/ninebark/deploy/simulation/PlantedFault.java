@@ -61,8 +61,8 @@ enum PlantedFault {
   /** A comparison of two sites overlooks versions that the target has lost. */
   TRUSTED_TARGET(
       "gateway/src/main/java/ninebark/gateway/remote/replication/BucketComparison.java",
-      "|| i >= digests.size() || digests.get(i) != range.digest",
-      ""),
+      "i >= digests.size() || digests.get(i) != range.digest",
+      "false"),
 
   /** An object of the past is read as it is now. */
   PRESENT_AS_PAST(

@@ -24,8 +24,10 @@ import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.ReplicationMark;
 import ninebark.metadata.Requester;
 import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
@@ -207,6 +209,25 @@ class BucketReplicationTest {
     assertThat(SignedHttp.anonymous(store).send("POST", target, body).status()).isEqualTo(403);
     body[body.length / 2] ^= 1;
     assertThat(http.send("POST", target, body).outcome()).isEqualTo("400 InvalidRequest");
+  }
+
+  @Test
+  void a_renamed_object_is_not_completed_because_its_source_was() throws IOException {
+    http.put(BUCKET + "?versioning", ENABLED);
+    http.put(TARGET, rules(arn, ""));
+    http.put(BUCKET + "/in/old", "text");
+    var bucket = store.index.findBucket("copied").orElseThrow().id();
+    var mark = new ReplicationMark(arn, ReplicationMark.State.COMPLETED, "");
+    store.index.submit(
+        new Command.ReportReplication(
+            bucket, new ObjectKey("in/old"), VersionSelector.CURRENT, mark, Optional.empty()));
+    assertThat(http.head(BUCKET + "/in/old").header("x-amz-replication-status"))
+        .isEqualTo("COMPLETED");
+
+    http.put(BUCKET + "/in/new?renameObject", "", "x-amz-rename-source: copied/in/old");
+
+    assertThat(http.head(BUCKET + "/in/new").header("x-amz-replication-status"))
+        .isEqualTo("PENDING");
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.Command;
 import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Index;
@@ -190,7 +191,7 @@ final class LifecyclePass {
   }
 
   private List<Task> dueVersions(List<LifecycleCandidate> page, Instant now) throws IOException {
-    var backlog = ReplicationBacklog.read(index, bucket);
+    var backlog = ReplicationBacklog.read(index, bucket, ChangeFeed::isReplication);
     var tasks = new ArrayList<Task>();
     for (var version : page) {
       switch (rules.evaluate(version, transitions.classOrder(), config.day(), now)) {

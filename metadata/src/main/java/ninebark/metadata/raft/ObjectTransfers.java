@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.PartInfo;
@@ -71,7 +72,7 @@ record ObjectTransfers(Index index) {
                 random.getLeastSignificantBits() >>> 1,
                 source.storageClass(),
                 source.owner(),
-                source.headers(),
+                Header.withoutReplication(source.headers()),
                 Optional.empty(),
                 source.tags(),
                 source.grants(),

@@ -443,17 +443,7 @@ public record ObjectRow(Summary summary, Place place, Attributes attributes) {
     return withHeaders(changed);
   }
 
-  /** Returns a replica with or without {@link Header#MODIFIED}; any other object as it is. */
-  public ObjectRow withModification(boolean isLocal) {
-    var changed = new ArrayList<>(headers());
-    changed.remove(Header.MODIFIED);
-    if (isLocal && changed.contains(Header.REPLICA)) {
-      changed.add(Header.MODIFIED);
-    }
-    return withHeaders(changed);
-  }
-
-  private ObjectRow withHeaders(List<Header> changed) {
+  public ObjectRow withHeaders(List<Header> changed) {
     return with(
         new Attributes(
             changed, tags(), grants(), lock(), annotations(), restore(), accessHistory()));

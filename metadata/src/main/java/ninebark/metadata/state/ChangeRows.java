@@ -118,7 +118,10 @@ final class ChangeRows {
                           0,
                           Instant.EPOCH,
                           Optional.empty(),
-                          Optional.empty())));
+                          Optional.<Change.Detail>of(
+                                  new Change.Detail.Retained(Optional.empty(), true))
+                              .filter(
+                                  _ -> kind == Change.Kind.DELETE && Tombstones.isBypass(batch)))));
     }
   }
 

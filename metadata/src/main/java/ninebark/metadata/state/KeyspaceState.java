@@ -518,7 +518,7 @@ final class KeyspaceState {
                 row.owner(),
                 row.checksums(),
                 VersionStack.share(batch, row),
-                row.headers(),
+                Header.withoutReplication(row.headers()),
                 row.tags(),
                 row.grants(),
                 Locks.forNewVersion(row.lock(), bucket, batch.now()))
@@ -644,7 +644,8 @@ final class KeyspaceState {
   private Reply.ChangeVersion change(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.VersionChange command) {
     return switch (command) {
-      case Command.SetTags set -> rewrite(stack, existing, modified(existing).withTags(set.tags()));
+      case Command.SetTags set ->
+          rewrite(stack, existing, modified(set.bucket(), existing.row()).withTags(set.tags()));
       case Command.SetGrants set -> setGrants(stack, existing, set);
       case Command.SetRetention set -> setRetention(stack, existing, set);
       case Command.SetLegalHold set -> setLegalHold(stack, existing, set);
@@ -664,18 +665,24 @@ final class KeyspaceState {
     return new Reply.ChangeVersion.Changed(existing.id());
   }
 
-  /** Notes who changes a replica, so that a comparison does not undo what clients did here. */
-  private ObjectRow modified(StoredVersion.ObjectVersion existing) {
-    return existing
-        .row()
-        .withModification(batch.requester().filter(Requester::isReplication).isEmpty());
+  /** Notes the time of a change of tags or ACL, if another site may have the version. */
+  private ObjectRow modified(BucketId bucket, ObjectRow row) {
+    return row.headers().contains(Header.REPLICA)
+            || batch.bucket(bucket).filter(Bucket::isReplicated).isPresent()
+        ? row.withHeaders(Header.withChangeTime(row.headers(), batch.clock()))
+        : row;
   }
 
   private Reply.ChangeVersion setGrants(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.SetGrants set) {
     return PreconditionCheck.refusal(set.precondition(), Optional.of(existing.row()))
         .map(KeyspaceState::refusedChange)
-        .orElseGet(() -> rewrite(stack, existing, modified(existing).withGrants(set.grants())));
+        .orElseGet(
+            () ->
+                rewrite(
+                    stack,
+                    existing,
+                    modified(set.bucket(), existing.row()).withGrants(set.grants())));
   }
 
   private Reply.ChangeVersion setRetention(

@@ -31,9 +31,21 @@ final class Tombstones {
     if (bucket.isReplicated() || (isExpired && mayBeReplica(version))) {
       var modified = Instant.ofEpochMilli(version.modifiedMillis());
       var at = RowKeys.versionId(RowKeys.object(bucket.id(), key), version.id());
-      var tombstone = new Tombstone(key, version.id(), modified, batch.now(), isExpired);
+      var cause =
+          isExpired
+              ? Tombstone.Cause.EXPIRY
+              : isBypass(batch) ? Tombstone.Cause.BYPASS : Tombstone.Cause.DELETION;
+      var tombstone = new Tombstone(key, version.id(), modified, batch.now(), cause);
       batch.rows().put(Family.TOMBSTONES, at, RecordRow.TOMBSTONE.encode(at, tombstone));
     }
+  }
+
+  /** Returns true if the current command is a deletion that may bypass a governance retention. */
+  static boolean isBypass(Batch batch) {
+    return batch
+        .command()
+        .filter(each -> each instanceof Command.DeleteObject delete && delete.bypassGovernance())
+        .isPresent();
   }
 
   private static boolean mayBeReplica(StoredVersion version) {

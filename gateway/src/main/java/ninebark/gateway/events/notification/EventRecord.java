@@ -103,7 +103,13 @@ public final class EventRecord {
     var address =
         quoted(requester.map(Requester::address).filter(text -> !text.isEmpty()).orElse(SERVICE));
     var requestId = requester.map(Requester::requestId).orElse("");
-    var detail = change.detail().filter(each -> !(each instanceof Change.Detail.Described));
+    var detail =
+        change
+            .detail()
+            .filter(
+                each ->
+                    !(each instanceof Change.Detail.Described)
+                        && change.kind() != Change.Kind.DELETE);
     var name = bucket.name().value();
     // S3 increases the version for events with fields that others lack.
     return ("{\"eventVersion\":" + (detail.isPresent() ? "\"2.3\"" : "\"2.1\""))

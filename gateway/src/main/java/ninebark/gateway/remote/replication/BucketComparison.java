@@ -40,10 +40,15 @@ record BucketComparison(
       Optional<ObjectKey> after, Optional<ObjectKey> end, long digest, boolean isSettled) {}
 
   /**
+   * @param differs false if only the stored status of a version needs attention
+   */
+  record Suspect(Range range, boolean differs) {}
+
+  /**
    * @param end the last key of the span; empty if it reaches the end of the bucket
    * @param suspects its ranges whose versions must be compared one by one
    */
-  record Span(Optional<ObjectKey> end, List<Range> suspects) {}
+  record Span(Optional<ObjectKey> end, List<Suspect> suspects) {}
 
   /** Compares the next span, which begins behind a key. */
   Span compareAfter(Optional<ObjectKey> after) throws IOException, InterruptedException {
@@ -55,11 +60,12 @@ record BucketComparison(
       digests =
           ranges.size() == 1 ? List.of() : ask(after, ranges.stream().map(Range::end).toList());
     }
-    var suspects = new ArrayList<Range>();
+    var suspects = new ArrayList<Suspect>();
     for (int i = 0; i < ranges.size(); i++) {
       var range = ranges.get(i);
-      if (!range.isSettled || i >= digests.size() || digests.get(i) != range.digest) {
-        suspects.add(range);
+      boolean differs = i >= digests.size() || digests.get(i) != range.digest;
+      if (differs || !range.isSettled) {
+        suspects.add(new Suspect(range, differs));
       }
     }
     return new Span(end, suspects);

@@ -168,6 +168,9 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
       // Removals have no status, so each attempt would count them again.
       if (changes.size() == 1 && first.etag().isPresent()) {
         statuses.fail(new VersionName(first.key(), first.version()), refused.reason());
+      } else if (changes.size() == 1 && count.refused().sum() == 0) {
+        // So a comparison follows soon, and counts them.
+        count.refused().increment();
       }
       // It is sent again, but other keys do not wait for it.
       throw new ChangeRefusedException(refused.getMessage());
@@ -221,7 +224,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
       var found = find(version);
       if (found instanceof Query.Lookup.NoSuchKey<ObjectInfo>
           || found instanceof Query.Lookup.NoSuchVersion<ObjectInfo>) {
-        var _ = delete(version.key(), version.id());
+        var _ = delete(version.key(), version.id(), true);
       }
     }
   }
@@ -313,7 +316,8 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     return switch (change.kind()) {
       case PUT, POST, COPY, COMPLETE_UPLOAD, ADD_DELETE_MARKER ->
           !concernsOtherObject(change) && copy(new VersionName(change.key(), change.version()));
-      case DELETE -> !concernsOtherObject(change) && delete(change.key(), change.version());
+      case DELETE ->
+          !concernsOtherObject(change) && delete(change.key(), change.version(), isBypass(change));
       case PUT_TAGS,
           DELETE_TAGS,
           PUT_ACL,
@@ -346,8 +350,9 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   }
 
   @Override
-  public void delete(VersionName version) throws IOException, InterruptedException {
-    var _ = delete(version.key(), version.id());
+  public void delete(VersionName version, boolean isBypass)
+      throws IOException, InterruptedException {
+    var _ = delete(version.key(), version.id(), isBypass);
   }
 
   @Override
@@ -404,14 +409,14 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
 
   /** It is not known which site has the newer lock, so none is weakened. */
   @Override
-  public void sendAttributes(ObjectInfo info, boolean hasAcls)
+  public void sendAttributes(ObjectInfo info, boolean isNewer)
       throws IOException, InterruptedException {
     var version = ListedVersion.of(info);
     var inTarget = head(version);
-    if (!info.tags().isEmpty() || inTarget.header("x-amz-tagging-count").isPresent()) {
+    if (isNewer && (!info.tags().isEmpty() || inTarget.header("x-amz-tagging-count").isPresent())) {
       put(info, "tagging=", TagSet.document(info.tags()));
     }
-    if (hasAcls && !acl(info).equals(aclThere(version))) {
+    if (isNewer && BucketVerifier.hasAcls(index, bucket) && !acl(info).equals(aclThere(version))) {
       setAcl(info);
     }
     if (info.lock().legalHold()
@@ -493,7 +498,18 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     }
   }
 
-  private boolean delete(ObjectKey key, VersionId id) throws IOException, InterruptedException {
+  private static boolean isBypass(Change change) {
+    return change
+        .detail()
+        .filter(detail -> detail instanceof Change.Detail.Retained(_, var may) && may)
+        .isPresent();
+  }
+
+  /**
+   * @param isBypass true if a user with the right to do so may have overridden a retention here
+   */
+  private boolean delete(ObjectKey key, VersionId id, boolean isBypass)
+      throws IOException, InterruptedException {
     if (rules.ruleFor(arn, key.value(), List.of()).filter(Rule::copiesDeletions).isEmpty()) {
       return false;
     }
@@ -509,7 +525,9 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
         count.refused().increment();
         return false;
       }
-      // It was locked, which a user with the right to do so has overridden here.
+      if (!isBypass) {
+        throw refused;
+      }
       var _ = targetClient.send("DELETE", target, OVERRIDING_LOCKS, BodyHandlers.discarding());
     }
     return true;
@@ -522,6 +540,10 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
   private boolean update(Change change) throws IOException, InterruptedException {
     var version = new VersionName(change.key(), change.version());
     var found = find(version).hit();
+    if (found.isEmpty() && isBypass(change)) {
+      // The retention was ended for the deletion that follows, which the target would refuse.
+      return delete(version.key(), version.id(), true);
+    }
     var rule = found.flatMap(info -> rules.ruleFor(arn, change.key().value(), info.tags()));
     if (rule.isEmpty()
         || (ReplicationStatus.isReplica(found.get()) && !rule.get().copiesChangesOfReplicas())) {
@@ -546,7 +568,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
     }
     if (statuses.hasFailed(info)) {
       // Another change of it may have been refused.
-      sendAttributes(info, BucketVerifier.hasAcls(index, bucket));
+      sendAttributes(info, true);
     }
     return true;
   }
@@ -558,10 +580,7 @@ final class BucketReplica implements Consumer, RangeRepair.Sender {
       case PUT_ANNOTATION, DELETE_ANNOTATION ->
           sender.sendAnnotation(
               info, ((Change.Detail.Annotation) change.detail().orElseThrow()).name());
-      case PUT_RETENTION ->
-          setRetention(
-              info,
-              change.detail().orElseThrow() instanceof Change.Detail.Retained(_, var may) && may);
+      case PUT_RETENTION -> setRetention(info, isBypass(change));
       default -> setLegalHold(info);
     }
   }

@@ -70,12 +70,12 @@ final class BucketVerifier implements RangeRepair.Listener {
   /**
    * Runs a step of a regular comparison. Returns true if it was the last one.
    *
-   * @param cutoff time until which the change feed has sent everything
+   * @param sentUntil time until which the change feed has sent everything
    */
-  boolean verify(Instant cutoff, BooleanSupplier isTimeUp)
+  boolean verify(Instant sentUntil, BooleanSupplier isTimeUp)
       throws IOException, InterruptedException {
     var running = state.running().filter(run -> run.cause().isEmpty());
-    return step(running.isPresent() ? running.get() : begin("", cutoff), isTimeUp);
+    return step(running.isPresent() ? running.get() : begin("", sentUntil), isTimeUp);
   }
 
   /**
@@ -94,11 +94,11 @@ final class BucketVerifier implements RangeRepair.Listener {
     return step(running.isPresent() ? running.get() : begin(cause, NO_CUTOFF), isTimeUp);
   }
 
-  private Run begin(String cause, Instant cutoff) throws IOException, InterruptedException {
+  private Run begin(String cause, Instant sentUntil) throws IOException, InterruptedException {
     var now = clock.instant();
     var targetTime = target.probe().now();
     return new Run(
-        cause, now, cutoff, targetTime, "", 0, now, failedCount.sum(), false, 0, List.of());
+        cause, now, sentUntil, targetTime, "", 0, now, failedCount.sum(), false, 0, List.of());
   }
 
   private boolean step(Run run, BooleanSupplier isTimeUp) throws IOException, InterruptedException {
@@ -112,7 +112,7 @@ final class BucketVerifier implements RangeRepair.Listener {
         new Run(
             run.cause(),
             run.began(),
-            run.cutoff(),
+            run.sentUntil(),
             run.targetTime(),
             reached.map(ObjectKey::value).orElse(""),
             run.busyMillis() + Math.max(0, Duration.between(began, now).toMillis()),
@@ -138,21 +138,22 @@ final class BucketVerifier implements RangeRepair.Listener {
   /** Returns the last finished key; empty at the end of the bucket. */
   private Optional<ObjectKey> compare(Run run, BooleanSupplier isTimeUp)
       throws IOException, InterruptedException {
+    boolean isResync = !run.cause().isEmpty();
     var times =
         SettingTimes.parse(index.query(new Query.ReadDocument(bucket.id(), SettingTimes.DOCUMENT)));
     var scope =
-        new ReplicationScope(statuses.rules(), statuses.arn(), times, !run.cause().isEmpty());
-    var terms = new Terms(run.cutoff(), run.began(), hasAcls(index, bucket));
+        new ReplicationScope(statuses.rules(), statuses.arn(), times, isResync, run.sentUntil());
+    var terms = new Terms(isResync ? NO_CUTOFF : run.began(), run.began(), hasAcls(index, bucket));
     var comparison =
         new BucketComparison(index, bucket.id(), terms, target, scope::expects, scope::isSettled);
     var repair = new RangeRepair(statuses, scope, terms, target, sender, this);
     var after = Optional.of(run.after()).filter(key -> !key.isEmpty()).map(ObjectKey::new);
     do {
       var span = comparison.compareAfter(after);
-      for (var range : span.suspects()) {
-        repair.repair(range);
+      for (var suspect : span.suspects()) {
+        repair.repair(suspect);
         if (isTimeUp.getAsBoolean()) {
-          return range.end();
+          return suspect.range().end();
         }
       }
       after = span.end();

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.client.S3Client;
+import ninebark.gateway.protocol.replica.ReplicaFormat;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.s3.targets.ComparisonFormat.Answer;
@@ -20,6 +21,7 @@ import ninebark.gateway.s3.targets.VersionScan;
 import ninebark.gateway.s3.targets.VersionStatuses;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query.VersionName;
+import ninebark.metadata.Tombstone;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionState;
 import ninebark.storagenode.failure.Failures;
@@ -38,9 +40,6 @@ record RangeRepair(
     TargetBucket target,
     Sender sender,
     Listener listener) {
-  /** Small versions that share a request. */
-  private static final int GROUP_VERSIONS = 100;
-
   /** If the target fails for so many versions of a page, the fault is not theirs. */
   private static final int MAX_TARGET_FAILURES = 100;
 
@@ -50,11 +49,15 @@ record RangeRepair(
 
     void send(List<VersionName> versions) throws IOException, InterruptedException;
 
-    /** Sends the tags, the ACL and the lock of a version. It weakens no lock. */
-    void sendAttributes(ObjectInfo version, boolean hasAcls)
+    /**
+     * Sends the lock and the annotations of a version. It weakens no lock.
+     *
+     * @param isNewer true to send its tags and its ACL too
+     */
+    void sendAttributes(ObjectInfo version, boolean isNewer)
         throws IOException, InterruptedException;
 
-    void delete(VersionName version) throws IOException, InterruptedException;
+    void delete(VersionName version, boolean isBypass) throws IOException, InterruptedException;
 
     /** Returns true if a version without an id would replace an object of the target's own. */
     boolean wouldReplace(VersionState version) throws IOException, InterruptedException;
@@ -75,12 +78,13 @@ record RangeRepair(
     void undecided();
   }
 
-  void repair(BucketComparison.Range range) throws IOException, InterruptedException {
+  void repair(BucketComparison.Suspect suspect) throws IOException, InterruptedException {
+    var range = suspect.range();
     var scan = VersionScan.versions(statuses.index(), statuses.bucket(), range.after());
     var page = new ArrayList<VersionState>();
     for (var next = scan.next(range.end()); next.isPresent(); next = scan.next(range.end())) {
       var version = next.get();
-      if (scope.expects(version) && terms.include(version)) {
+      if (scope.expects(version) && terms.include(version) && !scope.isLeftToFeed(version)) {
         page.add(version);
       } else if (scope.expects(version)) {
         // The change feed still retries it.
@@ -92,11 +96,17 @@ record RangeRepair(
       }
     }
     repairVersions(page);
-    repairDeletions(range);
+    if (suspect.differs()) {
+      repairDeletions(range);
+    }
   }
 
   private void repairVersions(List<VersionState> page) throws IOException, InterruptedException {
     var answers = askAbout(page);
+    if (scope.isResync()) {
+      // An operator may ask for it because the target's lifecycle rule was a mistake.
+      answers.replaceAll((_, answer) -> answer == Answer.EXPIRED ? Answer.MISSING : answer);
+    }
     var differing = new ArrayList<VersionState>();
     for (var version : page) {
       if (answers.get(version.name()) != Answer.EQUAL) {
@@ -146,8 +156,8 @@ record RangeRepair(
           threads.start(() -> attempt(version.name(), () -> send(version, answer), failures));
         }
       }
-      for (int first = 0; first < small.size(); first += GROUP_VERSIONS) {
-        var group = small.subList(first, Math.min(small.size(), first + GROUP_VERSIONS));
+      for (int first = 0; first < small.size(); first += ReplicaFormat.MAX_RECORDS) {
+        var group = small.subList(first, Math.min(small.size(), first + ReplicaFormat.MAX_RECORDS));
         threads.start(() -> sendGroup(group, failures));
       }
       threads.finish();
@@ -171,12 +181,11 @@ record RangeRepair(
           sender.send(List.of(version.name()));
         }
       }
-      case OTHER_ATTRIBUTES, MODIFIED -> {
-        if (version
-            .object()
-            .filter(info -> scope.decidesAttributes(info, answer == Answer.MODIFIED))
-            .isPresent()) {
-          sender.sendAttributes(version.object().get(), terms.hasAcls());
+      case OTHER_ATTRIBUTES, NEWER_ATTRIBUTES -> {
+        if (version.object().isPresent()) {
+          // Changes from before the start of replication have no time.
+          sender.sendAttributes(
+              version.object().get(), answer == Answer.OTHER_ATTRIBUTES || scope.isResync());
         }
       }
       case EQUAL, OTHER_CONTENT, EXPIRED, DELETED, CHANGING -> {}
@@ -214,8 +223,8 @@ record RangeRepair(
     var reason =
         switch (answer) {
           case EQUAL, EXPIRED, CHANGING -> Optional.<String>empty();
-          // Without a refusal, the target has a stronger lock, or is the site that decides.
-          case OTHER_ATTRIBUTES, MODIFIED -> refusal;
+          // Without a refusal, the target has a stronger lock, or newer tags or ACL.
+          case OTHER_ATTRIBUTES, NEWER_ATTRIBUTES -> refusal;
           case MISSING ->
               refusal.or(() -> scope.failure(version)).or(() -> Optional.of("it has not arrived"));
           case OTHER_TIME, OTHER_CONTENT ->
@@ -242,11 +251,11 @@ record RangeRepair(
   private void repairDeletions(BucketComparison.Range range)
       throws IOException, InterruptedException {
     var scan = VersionScan.tombstones(statuses.index(), statuses.bucket(), range.after());
-    var page = new ArrayList<Summary>();
+    var page = new ArrayList<Tombstone>();
     for (var next = scan.next(range.end()); next.isPresent(); next = scan.next(range.end())) {
       if (!range.after().equals(Optional.of(next.get().key()))
           && scope.excludes(next.get(), terms.cutoff())) {
-        page.add(Summary.of(next.get()));
+        page.add(next.get());
       }
       if (page.size() == ComparisonFormat.MAX_ENTRIES) {
         delete(page);
@@ -256,12 +265,17 @@ record RangeRepair(
     delete(page);
   }
 
-  private void delete(List<Summary> page) throws IOException, InterruptedException {
+  private void delete(List<Tombstone> page) throws IOException, InterruptedException {
     var kept = stillThere(page);
     var failures = new ConcurrentHashMap<VersionName, IOException>();
     try (var threads = new ParallelKeys(sender.parallelCount())) {
       for (var version : kept) {
-        threads.start(() -> attempt(version.name(), () -> sender.delete(version.name()), failures));
+        threads.start(
+            () ->
+                attempt(
+                    version.name(),
+                    () -> sender.delete(version.name(), version.cause() == Tombstone.Cause.BYPASS),
+                    failures));
       }
       threads.finish();
     }
@@ -275,9 +289,10 @@ record RangeRepair(
   }
 
   /** Returns the removed versions that the target has, and that were not stored here again. */
-  private List<Summary> stillThere(List<Summary> removed) throws IOException, InterruptedException {
-    var answers = ask(removed);
-    var kept = new ArrayList<Summary>();
+  private List<Tombstone> stillThere(List<Tombstone> removed)
+      throws IOException, InterruptedException {
+    var answers = ask(removed.stream().map(Summary::of).toList());
+    var kept = new ArrayList<Tombstone>();
     for (var version : removed) {
       var answer = answers.get(version.name());
       if (answer == Answer.CHANGING) {

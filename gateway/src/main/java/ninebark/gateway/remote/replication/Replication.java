@@ -288,6 +288,16 @@ public final class Replication implements Consumers {
     }
   }
 
+  /** The same for a bucket that exists there. Its policy must not prevent the comparison. */
+  void restoreSettings(BucketPair pair) throws IOException {
+    try {
+      restoreBucket(pair);
+    } catch (S3Client.RequestRefusedException refused) {
+      // The next round of settings sends all of them.
+      SettingsReplication.forget(index, pair.bucket(), pair.target());
+    }
+  }
+
   private ReplicationDocument rules(Bucket bucket) throws IOException {
     return index
         .query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION))
@@ -600,7 +610,9 @@ public final class Replication implements Consumers {
             "%s is no Ninebark, so it takes only backups: add a bucket for all of them, such as --to %s/backup"
                 .formatted(target.endpoint().getAuthority(), target.endpoint()));
       }
-      BucketCopier.enableVersioning(client, target.bucket());
+      if (!hasVersions(client, target.bucket())) {
+        BucketCopier.enableVersioning(client, target.bucket());
+      }
       var later =
           isNew || allowsOwnSettings || bucket.documents().contains(DocumentName.SHARED)
               ? List.<String>of()

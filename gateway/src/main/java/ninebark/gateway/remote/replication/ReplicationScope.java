@@ -19,9 +19,14 @@ import ninebark.metadata.VersionState;
  *
  * @param arn the target
  * @param isResync true if everything that the rules select is expected, whatever its age
+ * @param sentUntil time until which the change feed has sent everything
  */
 record ReplicationScope(
-    ReplicationDocument rules, String arn, SettingTimes times, boolean isResync) {
+    ReplicationDocument rules,
+    String arn,
+    SettingTimes times,
+    boolean isResync,
+    Instant sentUntil) {
   /**
    * Returns true if the target must have a version. If its rule excludes existing objects, only the
    * stored status shows that the version was written under that rule.
@@ -37,7 +42,7 @@ record ReplicationScope(
           .isPresent();
     }
     var state = state(version.object().get());
-    return !state.equals(Optional.of(State.EXPIRED))
+    return (isResync || !state.equals(Optional.of(State.EXPIRED)))
         && rules
             .ruleFor(arn, key, version.object().get().tags())
             .filter(rule -> takesAll(rule) || state.isPresent())
@@ -64,12 +69,15 @@ record ReplicationScope(
 
   /** Returns true if the stored status of a version is right, provided that the target has it. */
   boolean isSettled(VersionState version) {
-    return version
-        .object()
-        .map(
-            info ->
-                state(info).map(State.COMPLETED::equals).orElse(ReplicationStatus.isReplica(info)))
-        .orElse(true);
+    return isLeftToFeed(version)
+        || version
+            .object()
+            .map(
+                info ->
+                    state(info)
+                        .map(State.COMPLETED::equals)
+                        .orElse(ReplicationStatus.isReplica(info)))
+            .orElse(true);
   }
 
   /** Returns true if the target has confirmed the version before. */
@@ -86,17 +94,13 @@ record ReplicationScope(
         .map(ReplicationMark::reason);
   }
 
-  /**
-   * Returns true if the target gets this site's tags, ACL and lock where they differ. It is not
-   * known which are newer, so the site where the version was written decides.
-   *
-   * @param isModified true if a client of the target has changed them, as after a failover. Only a
-   *     resync and the retry of a failed change undo that
-   */
-  boolean decidesAttributes(ObjectInfo version, boolean isModified) {
-    return isResync
-        || state(version).equals(Optional.of(State.FAILED))
-        || (!isModified && !ReplicationStatus.isReplica(version));
+  /** Returns true if the change feed has yet to send an object for the first time. */
+  boolean isLeftToFeed(VersionState version) {
+    return version.lastModified().isAfter(sentUntil)
+        && version
+            .object()
+            .filter(info -> state(info).isEmpty() && !ReplicationStatus.isReplica(info))
+            .isPresent();
   }
 
   private Optional<State> state(ObjectInfo version) {

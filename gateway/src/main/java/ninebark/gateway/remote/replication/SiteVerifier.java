@@ -148,19 +148,22 @@ final class SiteVerifier implements Worker.Owner, AutoCloseable {
   /** Returns false if the comparison has more steps. */
   private boolean step(BucketPair pair, Optional<Verification> state)
       throws IOException, InterruptedException {
-    var cutoff = replication.completeUntil(pair, clock.instant());
-    if (state.filter(Verification::isDoubted).isPresent() || probe(pair).isEmpty()) {
+    var sentUntil = replication.completeUntil(pair, clock.instant());
+    if (probe(pair).isEmpty()) {
       replication.doubt(pair);
       replication.restoreBucket(pair);
+    } else if (sentUntil.isPresent()
+        && state.filter(each -> each.isDoubted() && each.running().isEmpty()).isPresent()) {
+      replication.restoreSettings(pair);
     }
-    if (cutoff.isEmpty()) {
+    if (sentUntil.isEmpty()) {
       // The change feed runs a resync.
       return true;
     }
     long end = System.nanoTime() + STEP_TIME.toNanos();
     boolean isLast =
         replication.compare(
-            pair, verifier -> verifier.verify(cutoff.get(), () -> System.nanoTime() - end >= 0));
+            pair, verifier -> verifier.verify(sentUntil.get(), () -> System.nanoTime() - end >= 0));
     compared.add(pair.id());
     return isLast;
   }

@@ -51,7 +51,7 @@ public record Verification(
    * One comparison, as far as it has come.
    *
    * @param cause identifies a resync; empty for a regular comparison
-   * @param cutoff later versions are left to the change feed
+   * @param sentUntil time until which the change feed had sent everything
    * @param targetTime the target's clock at the beginning
    * @param after the last finished key; empty before the first one
    * @param busyMillis time of all its steps
@@ -63,7 +63,7 @@ public record Verification(
   public record Run(
       String cause,
       Instant began,
-      Instant cutoff,
+      Instant sentUntil,
       Instant targetTime,
       String after,
       long busyMillis,
@@ -116,7 +116,7 @@ public record Verification(
   }
 
   Verification finished(Run run) {
-    var until = run.cutoff.isBefore(run.began) ? run.cutoff : run.began;
+    var until = run.sentUntil.isBefore(run.began) ? run.sentUntil : run.began;
     return new Verification(
         id,
         target,

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.stream.Collectors;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
@@ -10,6 +11,7 @@ import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
 import ninebark.gateway.s3.parameter.ImportHeaders;
 import ninebark.gateway.s3.targets.ComparisonFormat;
+import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.TargetComparison;
 
 /**
@@ -24,7 +26,12 @@ record CompareVersions(Backend backend) implements Operation {
     backend.authorizer().authorizeSender(request, ImportHeaders.ACTION);
     var asked = parse(RequestDocument.verified(request, backend));
     var rules = backend.documents().find(request.bucket(), ReplicationDocument.KIND);
-    var target = new TargetComparison(backend.index(), request.bucket(), rules);
+    var sites =
+        backend.replicationTargets().of(request.bucket().id()).stream()
+            .filter(each -> each.form() instanceof ReplicationTarget.Form.Replica)
+            .map(ReplicationTarget::arn)
+            .collect(Collectors.toSet());
+    var target = new TargetComparison(backend.index(), request.bucket(), rules, sites);
     var response =
         new ComparisonFormat.Response(
             backend.replicationTargets().progress().since(),

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.metadata.Grant;
+import ninebark.metadata.Header;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query.VersionName;
@@ -72,7 +73,8 @@ public final class ComparisonFormat {
           version.name(),
           version.lastModified(),
           hash,
-          object.map(info -> hash(ATTRIBUTES.encode(attributes(hash, info)))).orElse(hash));
+          object.map(info -> hash(ATTRIBUTES.encode(attributes(hash, info)))).orElse(hash),
+          object.map(info -> Header.changeTime(info.headers())).orElse(0L));
     }
 
     private Attributes attributes(long content, ObjectInfo info) {
@@ -102,11 +104,12 @@ public final class ComparisonFormat {
    *
    * @param content hash of what never changes
    * @param all hash of that, with tags, ACL and lock. The digest of a range is the sum of these
+   * @param changedMillis the last change of tags or ACL at this site; 0 if there was none
    */
-  public record Summary(VersionName name, Instant lastModified, long content, long all) {
+  public record Summary(
+      VersionName name, Instant lastModified, long content, long all, long changedMillis) {
     public static Summary of(Tombstone removed) {
-      return new Summary(
-          new VersionName(removed.key(), removed.id()), removed.lastModified(), 0, 0);
+      return new Summary(removed.name(), removed.lastModified(), 0, 0, 0);
     }
   }
 
@@ -126,8 +129,8 @@ public final class ComparisonFormat {
     EQUAL,
     /** Tags, ACL, lock or the number of annotations differ. */
     OTHER_ATTRIBUTES,
-    /** The same, but a client of the target has changed tags or ACL since they arrived. */
-    MODIFIED,
+    /** The same, but the tags and the ACL of the target are not older. */
+    NEWER_ATTRIBUTES,
     /** It has the same id and time, but other bytes. */
     OTHER_CONTENT,
     /** It has the same id, but another time, so it is another object. */

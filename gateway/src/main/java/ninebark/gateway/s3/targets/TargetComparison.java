@@ -6,13 +6,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.s3.targets.ComparisonFormat.Answer;
 import ninebark.gateway.s3.targets.ComparisonFormat.Summary;
 import ninebark.gateway.s3.targets.ComparisonFormat.Terms;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.VersionName;
@@ -25,8 +25,10 @@ import ninebark.metadata.VersionState;
  * The target's side of a comparison with a source. It only reads.
  *
  * @param rules by which the target bucket itself is replicated
+ * @param sites those of its targets that are second sites; one of them may be the source
  */
-public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationDocument> rules) {
+public record TargetComparison(
+    Index index, Bucket bucket, Optional<ReplicationDocument> rules, Set<String> sites) {
   /** Most versions that one request reads for digests: four times what a source asks for. */
   private static final int MAX_SCANNED = 200_000;
 
@@ -62,7 +64,7 @@ public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationD
     }
     // After the versions, so that a change or deletion between both reads is noticed.
     var tombstones = tombstones(versions);
-    var backlog = ReplicationBacklog.read(index, bucket);
+    var backlog = ReplicationBacklog.read(index, bucket, sites::contains);
     for (int i = 0; i < versions.size(); i++) {
       var version = versions.get(i);
       var answer = answers.get(i);
@@ -80,8 +82,7 @@ public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationD
     var key = asked.name().key();
     var head =
         new Query.HeadObject(bucket.id(), key, new VersionSelector.Exactly(asked.name().id()));
-    var version = VersionState.of(key, index.query(head));
-    var found = version.map(terms::summarize);
+    var found = VersionState.of(key, index.query(head)).map(terms::summarize);
     if (found.isEmpty()) {
       return Answer.MISSING;
     }
@@ -94,13 +95,9 @@ public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationD
     if (found.get().all() == asked.all()) {
       return Answer.EQUAL;
     }
-    return version
-            .get()
-            .object()
-            .filter(info -> info.headers().contains(Header.MODIFIED))
-            .isPresent()
-        ? Answer.MODIFIED
-        : Answer.OTHER_ATTRIBUTES;
+    return found.get().changedMillis() < asked.changedMillis()
+        ? Answer.OTHER_ATTRIBUTES
+        : Answer.NEWER_ATTRIBUTES;
   }
 
   /** A deletion that is not replicated from here was a loss, which the source repairs. */
@@ -118,7 +115,10 @@ public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationD
             .flatMap(document -> document.rules().stream())
             .anyMatch(
                 rule ->
-                    rule.isEnabled() && rule.copiesDeletions() && key.startsWith(rule.prefix()));
+                    rule.isEnabled()
+                        && sites.contains(rule.destination())
+                        && rule.copiesDeletions()
+                        && key.startsWith(rule.prefix()));
     return isReplicated ? Answer.DELETED : Answer.MISSING;
   }
 
@@ -129,7 +129,7 @@ public record TargetComparison(Index index, Bucket bucket, Optional<ReplicationD
     var found = new HashMap<VersionName, Tombstone>();
     var scan = VersionScan.tombstones(index, bucket.id(), first);
     for (var next = scan.next(last); next.isPresent(); next = scan.next(last)) {
-      var name = Summary.of(next.get()).name();
+      var name = next.get().name();
       if (names.contains(name)) {
         found.put(name, next.get());
       }

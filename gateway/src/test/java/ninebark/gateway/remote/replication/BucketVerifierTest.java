@@ -181,7 +181,8 @@ class BucketVerifierTest {
           new TargetComparison(
               target.index,
               target.bucket,
-              Optional.of(rules).filter(_ -> target.bucket.isReplicated()));
+              Optional.of(rules).filter(_ -> target.bucket.isReplicated()),
+              Set.of(ARN));
       var answer =
           ComparisonFormat.encode(
               new ComparisonFormat.Response(
@@ -212,14 +213,16 @@ class BucketVerifierTest {
     }
 
     @Override
-    public void sendAttributes(ObjectInfo version, boolean hasAcls) {
-      var selector = new VersionSelector.Exactly(version.version());
-      target.index.submit(
-          new Command.SetTags(target.bucket.id(), version.key(), selector, version.tags()));
+    public void sendAttributes(ObjectInfo version, boolean isNewer) {
+      if (isNewer) {
+        var selector = new VersionSelector.Exactly(version.version());
+        target.index.submit(
+            new Command.SetTags(target.bucket.id(), version.key(), selector, version.tags()));
+      }
     }
 
     @Override
-    public void delete(VersionName version) throws IOException {
+    public void delete(VersionName version, boolean isBypass) throws IOException {
       check(version.key());
       target.delete(version);
     }
@@ -290,7 +293,7 @@ class BucketVerifierTest {
   }
 
   @Test
-  void a_version_that_a_lifecycle_rule_of_the_target_has_expired_is_not_sent_again()
+  void a_version_that_a_lifecycle_rule_of_the_target_has_expired_returns_only_in_a_resync()
       throws Exception {
     var version = source.put("key");
     var newer = source.put("key");
@@ -304,6 +307,37 @@ class BucketVerifierTest {
 
     assertThat(target.find(version)).isEmpty();
     assertThat(source.status(version)).contains(ReplicationMark.State.EXPIRED);
+    assertThat(verifier().resync("requested", false, () -> false)).isTrue();
+    assertThat(target.find(version)).isPresent();
+  }
+
+  @Test
+  void a_source_with_an_old_state_does_not_undo_later_tags() throws Exception {
+    var version = source.put("key");
+    source.index.submit(
+        new Command.SetTags(source.bucket.id(), version.key(), exactly(version), List.of()));
+    verify();
+    target.index.submit(
+        new Command.SetTags(target.bucket.id(), version.key(), exactly(version), TAGS));
+
+    verify();
+
+    assertThat(target.find(version).orElseThrow().object().orElseThrow().tags()).isEqualTo(TAGS);
+  }
+
+  @Test
+  void lost_versions_are_sent_again_although_the_feed_is_stuck_before_them() throws Exception {
+    var stuck = now;
+    now = now.plusSeconds(1);
+    var confirmed = source.put("confirmed");
+    verify();
+    source.put("left to the feed");
+    target = new Site();
+
+    assertThat(verifier().verify(stuck, () -> false)).isTrue();
+
+    assertThat(target.names()).containsExactly(confirmed);
+    assertThat(Verification.read(source.index, source.bucket, ARN).equalAt()).contains(stuck);
   }
 
   @Test
