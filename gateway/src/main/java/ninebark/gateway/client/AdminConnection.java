@@ -96,6 +96,10 @@ public final class AdminConnection implements AutoCloseable {
     } catch (ConnectException refused) {
       throw new IOException("no server responds at " + endpoint.getAuthority(), refused);
     } catch (SSLHandshakeException untrusted) {
+      // A proxy without its server closes the connection before any certificate is seen.
+      if (String.valueOf(untrusted.getMessage()).startsWith("Remote host")) {
+        throw new IOException(endpoint.getAuthority() + " has closed the connection", untrusted);
+      }
       throw new IOException(
           "the certificate of %s is not accepted: %s; name the file of its authority with --ca or %s"
               .formatted(endpoint.getAuthority(), Failures.describe(untrusted), BUNDLE_VARIABLE),

@@ -235,10 +235,11 @@ enum FindingText {
       Level.WARNING,
       "replication from {10.1.0.5}: the source has not reported for {12 min}, and its later changes"
           + " may be missing here; {last verified equal 2 h ago}",
-      "check the source and the connection; if it is gone for good: 'ninebark replicate forget'"),
+      "check the source and the connection; if it was set up again, run 'ninebark replicate start'"
+          + " there; 'ninebark replicate forget' here ends the warning about a former source"),
   SITE_EQUAL(
       Level.OK,
-      "replication {to other-9000}: no version is missing; {last verified equal 2 h ago}",
+      "replication {to other-9000}: no version has failed; {last verified equal 2 h ago}",
       "nothing: the sites are compared regularly, and after each restart"),
   DELIVERY_REFUSED(
       Level.WARNING,

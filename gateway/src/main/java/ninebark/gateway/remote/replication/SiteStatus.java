@@ -28,8 +28,8 @@ public record SiteStatus(
     Optional<Instant> equalAt,
     long missingCount,
     Optional<Instant> reported) {
-  /** Twenty reports are missing then. */
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(5);
+  /** Eight reports are missing then. */
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(2);
 
   /** Three times the longest pause between two comparisons. */
   private static final Duration MAX_AGE = Duration.ofDays(3);
