@@ -333,6 +333,22 @@ public final class SimulatedGateway {
     replicated.start(backgroundLeader::isHeld);
   }
 
+  /** Moves the cursors of a bucket's targets to the end. Returns the number of skipped changes. */
+  public long dropChanges(String bucket) throws IOException {
+    var id = index.findBucket(bucket).orElseThrow().id();
+    long dropped = 0;
+    for (var feed : index.query(new Query.FindFeeds(id))) {
+      for (var cursor : feed.positions().entrySet()) {
+        if (ChangeFeed.isReplication(cursor.getKey())) {
+          var end = Map.of(cursor.getKey(), feed.last());
+          var _ = index.submit(new Command.SaveReceived(feed.partition(), id, end));
+          dropped += feed.last() - cursor.getValue();
+        }
+      }
+    }
+    return dropped;
+  }
+
   /** Returns the time until which the status calls the target of this site's replication equal. */
   public Optional<Instant> verifiedUntil() throws IOException {
     return SiteStatus.all(index).stream()

@@ -310,12 +310,14 @@ final class Clients {
   }
 
   /** Copies all versions of a bucket to a target from now on. */
-  void startReplication(String bucket, String target) throws InterruptedException {
+  void startReplication(String bucket, String target, boolean hasExisting)
+      throws InterruptedException {
     var enabled = "<Status>Enabled</Status>";
     var rules =
         ("<ReplicationConfiguration><Role/><Rule><ID>all</ID>%1$s<Priority>1</Priority><Filter/>"
                 + "<DeleteMarkerReplication>%1$s</DeleteMarkerReplication>"
                 + "<DeleteReplication>%1$s</DeleteReplication>"
+                + (hasExisting ? "<ExistingObjectReplication>%1$s</ExistingObjectReplication>" : "")
                 + "<Destination><Bucket>%2$s</Bucket></Destination>"
                 + "</Rule></ReplicationConfiguration>")
             .formatted(enabled, target)

@@ -55,7 +55,11 @@ final class Faults {
     /** The target of replication loses some of its versions, or all. */
     LOST_REPLICAS,
     /** A policy of the target refuses replicas and deletions, perhaps during a resync. */
-    REFUSED_REPLICAS
+    REFUSED_REPLICAS,
+    /**
+     * The target misses writes and deletions, as after an overflow or a restore of an old state.
+     */
+    DROPPED_CHANGES
   }
 
   /** Larger errors of the clock let gateways refuse all signatures. */
@@ -169,6 +173,7 @@ final class Faults {
       case RESTARTS -> world.restartAll(site);
       case SPLIT -> world.split(site);
       case MERGE -> world.merge(site);
+      case DROPPED_CHANGES -> world.dropChanges();
       case LOST_REPLICAS -> world.onTarget(target -> target.lose(random));
       case REFUSED_REPLICAS -> {
         var time = upTo(Duration.ofMinutes(5));

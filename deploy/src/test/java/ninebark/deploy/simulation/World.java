@@ -185,6 +185,12 @@ final class World {
     target.ifPresent(bucket -> clientHost.run("fault of the target", () -> bucket.cause(fault)));
   }
 
+  /** Drops the changes that wait for the target, and starts no resync. */
+  void dropChanges() {
+    onTarget(
+        _ -> first.onGateway(clientHost, gateway -> gateway.dropChanges(VersionKeeper.BUCKET)));
+  }
+
   /** Lets gateways replicate a bucket to another bucket, by the rules for a second site. */
   private void replicate(Site from, String bucket, Site to, String replica)
       throws InterruptedException {
@@ -193,7 +199,9 @@ final class World {
       try {
         var name =
             from.onGateway(clientHost, gateway -> gateway.addReplica(bucket, target, replica));
-        clients().startReplication(bucket, name);
+        // Without existing objects, only a resync sends what the feed has dropped.
+        clients()
+            .startReplication(bucket, name, faults.kinds().contains(Faults.Kind.DROPPED_CHANGES));
         return;
       } catch (IOException unavailable) {
         lastProblem = Optional.of(unavailable.toString());

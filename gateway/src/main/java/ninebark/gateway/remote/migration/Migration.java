@@ -116,6 +116,11 @@ public final class Migration {
                 "if it is not needed, delete it, then " + BucketCopier.again(from));
       }
     }
+    if (!buckets.isEmpty()) {
+      report.accept(
+          "Objects become private, STANDARD and encrypted as their bucket says. Their ACLs, KMS"
+              + " keys, annotations and the checksums of clients are not copied.");
+    }
     if (!finished.isEmpty()) {
       report.accept(
           "left alone, because their migration is finished: "
