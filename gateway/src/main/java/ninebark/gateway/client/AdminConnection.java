@@ -97,7 +97,7 @@ public final class AdminConnection implements AutoCloseable {
       throw new IOException("no server responds at " + endpoint.getAuthority(), refused);
     } catch (SSLHandshakeException untrusted) {
       // A proxy without its server closes the connection before any certificate is seen.
-      if (String.valueOf(untrusted.getMessage()).startsWith("Remote host")) {
+      if (Failures.describe(untrusted).startsWith("Remote host")) {
         throw new IOException(endpoint.getAuthority() + " has closed the connection", untrusted);
       }
       throw new IOException(
