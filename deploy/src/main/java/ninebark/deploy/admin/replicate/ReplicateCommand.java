@@ -17,6 +17,7 @@ import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.StoreAddress;
 import ninebark.gateway.remote.copy.VersioningNotice;
+import ninebark.gateway.remote.replication.MissingVersions;
 import ninebark.gateway.remote.replication.TargetStore;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.services.admin.AdminJson;

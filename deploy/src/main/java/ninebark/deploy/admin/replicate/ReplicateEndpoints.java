@@ -14,6 +14,7 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.events.feed.ConsumerState;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.remote.replication.IdentityReplication;
+import ninebark.gateway.remote.replication.MissingVersions;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.ReplicationReports;
 import ninebark.gateway.remote.replication.SettingsReplication;

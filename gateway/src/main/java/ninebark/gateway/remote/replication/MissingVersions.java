@@ -1,12 +1,10 @@
-package ninebark.deploy.admin.replicate;
+package ninebark.gateway.remote.replication;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import ninebark.gateway.remote.replication.ReplicationReports;
-import ninebark.gateway.remote.replication.Verification;
 import ninebark.gateway.s3.targets.VersionScan;
 import ninebark.gateway.services.minio.Arrival;
 import ninebark.gateway.services.minio.MissingVersion;
@@ -24,12 +22,12 @@ import ninebark.metadata.VersionState;
  *
  * @param next the key behind which the next page begins; empty on the last page
  */
-record MissingVersions(List<MissingVersion> versions, Optional<String> next) {
+public record MissingVersions(List<MissingVersion> versions, Optional<String> next) {
   private static final int MAX_SCANNED = 50_000;
   private static final int MAX_LISTED = 1_000;
 
   /** Returns those that the sources of this site have named. */
-  static MissingVersions reported(Index index) throws IOException {
+  public static MissingVersions reported(Index index) throws IOException {
     var all = Arrival.all(index).stream().flatMap(each -> each.state().missing().stream());
     return new MissingVersions(all.toList(), Optional.empty());
   }
@@ -40,7 +38,7 @@ record MissingVersions(List<MissingVersion> versions, Optional<String> next) {
    *
    * @param after empty for the first page
    */
-  static MissingVersions read(Index index, Bucket bucket, String after) throws IOException {
+  public static MissingVersions read(Index index, Bucket bucket, String after) throws IOException {
     var found =
         new ArrayList<MissingVersion>(after.isEmpty() ? withoutStatus(index, bucket) : List.of());
     var targets = new HashSet<String>();
