@@ -19,6 +19,7 @@ import ninebark.gateway.access.principal.KeyHolder;
 import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.metadata.AccountId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -172,6 +173,7 @@ class AuthorizerTest {
   }
 
   @Test
+  @Tag("gate")
   void every_combination_of_policies_is_decided_as_the_guide_says() {
     int allowed = 0;
     int all = 0;

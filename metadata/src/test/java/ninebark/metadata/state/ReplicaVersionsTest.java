@@ -33,6 +33,7 @@ import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -131,6 +132,7 @@ class ReplicaVersionsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  @Tag("gate")
   void both_stores_end_with_the_same_versions_in_the_same_order(long seed) {
     var random = new Random(seed);
     var sites = List.of(new Site(1_000_000), new Site(1_000_001));

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -264,6 +265,7 @@ class RandomPoliciesTest {
   }
 
   @Test
+  @Tag("gate")
   void both_implementations_decide_alike() {
     var seen = new HashMap<String, Integer>();
     for (long seed = FIRST_SEED; seed < FIRST_SEED + POLICIES; seed++) {
