@@ -168,6 +168,12 @@ class SimulationTest {
 
   @Test
   void a_cluster_keeps_its_guarantees_for_some_minutes() throws IOException, InterruptedException {
+    simulate("short", "2");
+  }
+
+  @Test
+  @Tag("gate")
+  void two_large_sites_keep_their_guarantees() throws IOException, InterruptedException {
     simulate("short", "1");
   }
 
