@@ -32,6 +32,7 @@ import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
@@ -282,6 +283,11 @@ class GarbageCollectorTest {
 
         @Override
         public long storedCrc32c(Extent extent) {
+          throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Packs packs() {
           throw new UnsupportedOperationException();
         }
 

@@ -33,6 +33,15 @@ public record DiskStatus(
   /** The same for small disks, as a part of their size. */
   private static final int LOW_SPACE_DIVISOR = 4;
 
+  private static final int COMPACTION_UNIT_DIVISOR = 128;
+
+  /**
+   * Returns the most bytes of a container or a pack's shard; compaction needs space to copy them.
+   */
+  public static long compactionUnitBytes(long capacityBytes) {
+    return capacityBytes / COMPACTION_UNIT_DIVISOR;
+  }
+
   /** Returns the free space below which a disk of this size is nearly full. */
   public static long lowSpaceBytes(long capacityBytes) {
     return Math.min(capacityBytes / LOW_SPACE_DIVISOR, MAX_LOW_SPACE_BYTES);

@@ -3,7 +3,7 @@ package ninebark.storagenode;
 import java.util.Optional;
 
 /**
- * A reference from an object to a part of its data: one stripe.
+ * A reference from an object to a part of its data: one stripe, or a member of a pack.
  *
  * <p>Data shard i holds the bytes {@code [i*shardBytes, (i+1)*shardBytes)} of the stored stripe.
  * Data shards that begin at or after {@code storedLength} would be all zero, so they are implied
@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param shardBytes the length of each shard
  * @param compressedLength the stripe's length after compression; empty if it is not compressed
  * @param encryptedAs the stripe's id when it was encrypted; empty if that is its present one
+ * @param inPack present if the stripe is a pack, of which this extent is a member
  */
 public record Extent(
     StripeId stripe,
@@ -20,7 +21,27 @@ public record Extent(
     int length,
     int shardBytes,
     Optional<Integer> compressedLength,
-    Optional<StripeId> encryptedAs) {
+    Optional<StripeId> encryptedAs,
+    Optional<InPack> inPack) {
+  /**
+   * The place of a member in its pack.
+   *
+   * @param offset the member's first byte
+   * @param memberBytes the stored length of all members, which the pack's table follows
+   * @param packBytes the pack's length with its table
+   */
+  public record InPack(int offset, int memberBytes, int packBytes) {
+    public InPack {
+      if (offset < 0
+          || offset > memberBytes
+          || memberBytes > packBytes
+          || EncryptedLength.plain(packBytes) < 1) {
+        throw new IllegalArgumentException(
+            "pack: found offset %s in %s of %s bytes".formatted(offset, memberBytes, packBytes));
+      }
+    }
+  }
+
   public Extent {
     if (length < 1 || shardBytes < 1) {
       throw new IllegalArgumentException(
@@ -34,12 +55,12 @@ public record Extent(
 
   /** Creates an extent that is not compressed. */
   public Extent(StripeId stripe, GroupId group, int length, int shardBytes) {
-    this(stripe, group, length, shardBytes, Optional.empty(), Optional.empty());
+    this(stripe, group, length, shardBytes, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /** Returns the same data with its compressed length. */
   public Extent compressedTo(int stored) {
-    return new Extent(stripe, group, length, shardBytes, Optional.of(stored), encryptedAs);
+    return new Extent(stripe, group, length, shardBytes, Optional.of(stored), encryptedAs, inPack);
   }
 
   /** Returns the same encrypted data as another stripe. */
@@ -50,7 +71,36 @@ public record Extent(
         length,
         shardBytes,
         compressedLength,
-        Optional.of(encryptionId()).filter(id -> !id.equals(newStripe)));
+        Optional.of(encryptionId()).filter(id -> !id.equals(newStripe)),
+        inPack);
+  }
+
+  /** Returns the same encrypted data as a member of a pack. */
+  public Extent packedInto(Extent pack, int offset, int memberBytes) {
+    return new Extent(
+        pack.stripe,
+        pack.group,
+        length,
+        pack.shardBytes,
+        compressedLength,
+        Optional.of(encryptionId()),
+        Optional.of(new InPack(offset, memberBytes, pack.storedLength())));
+  }
+
+  public boolean isPacked() {
+    return inPack.isPresent();
+  }
+
+  /** Returns the position of the stored bytes in their stripe. */
+  public int offset() {
+    return inPack.isPresent() ? inPack.get().offset : 0;
+  }
+
+  /** Returns the extent of the whole stripe, which is equal for all members of a pack. */
+  public Extent wholeStripe() {
+    return inPack.isEmpty()
+        ? this
+        : new Extent(stripe, group, EncryptedLength.plain(inPack.get().packBytes), shardBytes);
   }
 
   /** Returns the id from which the stripe's key is derived. */
@@ -74,6 +124,6 @@ public record Extent(
 
   /** Returns the number of data shards on disks. */
   public int storedDataShardCount() {
-    return (storedLength() + shardBytes - 1) / shardBytes;
+    return Math.ceilDiv(wholeStripe().storedLength(), shardBytes);
   }
 }

@@ -13,6 +13,18 @@ package ninebark.storagenode;
  */
 public record StripeOwner(
     long bucket, String key, long content, long offset, RecoveryRecord recoveryRecord) {
+  /** No bucket has this id. */
+  private static final long PACK_BUCKET = -1;
+
+  /** Returns the owner of a pack. The table at {@code tableOffset} names the members' owners. */
+  public static StripeOwner ofPack(int tableOffset) {
+    return new StripeOwner(PACK_BUCKET, "", 0, tableOffset);
+  }
+
+  public boolean isPack() {
+    return bucket == PACK_BUCKET;
+  }
+
   /** Creates the owner of any stripe but the last. */
   public StripeOwner(long bucket, String key, long content, long offset) {
     this(bucket, key, content, offset, RecoveryRecord.NONE);

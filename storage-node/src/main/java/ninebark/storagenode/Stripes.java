@@ -43,11 +43,15 @@ public interface Stripes {
   /** Returns the CRC32C of a stripe as it is stored: compressed and encrypted. */
   long storedCrc32c(Extent extent) throws IOException;
 
+  /** Returns the packs on the same disks. */
+  Packs packs();
+
   /** Returns the same stripes for data that is encrypted with other keys. */
   Stripes with(DataCipher cipher);
 
   /**
-   * Erases the shards of these stripes. Skips offline disks; scrubbing finds the shards left there.
+   * Erases the shards of these stripes, and the whole pack of a member. Skips offline disks;
+   * scrubbing finds the shards left there.
    */
   void erase(Collection<Extent> extents) throws IOException;
 }

@@ -31,6 +31,7 @@ import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
@@ -66,6 +67,11 @@ class IndexSnapshotsTest {
 
     @Override
     public long storedCrc32c(Extent extent) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Packs packs() {
       throw new UnsupportedOperationException();
     }
 

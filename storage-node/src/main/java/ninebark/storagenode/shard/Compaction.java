@@ -38,7 +38,7 @@ final class Compaction {
   private static final int MIN_LIVE_PERCENT = 50;
 
   /** The same on a nearly full disk, where space is worth more than the bytes copied. */
-  private static final int MIN_LIVE_PERCENT_NEARLY_FULL = 90;
+  private static final int MIN_LIVE_PERCENT_NEARLY_FULL = 95;
 
   /** The most bytes copied in one round, so that other maintenance has its turn. */
   private static final long BYTES_PER_ROUND = 64L << 20;

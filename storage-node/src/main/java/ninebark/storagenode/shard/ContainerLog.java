@@ -430,7 +430,9 @@ final class ContainerLog {
 
     private void addAppend(WriteRequest.Append append) throws IOException {
       var record = append.record();
-      growTo(end + RecordFormat.recordBytes(record, end) + RecordFormat.TOMBSTONE_BYTES, true);
+      growTo(
+          end + RecordFormat.recordBytes(record, end) + RecordFormat.TOMBSTONE_BYTES,
+          record.label().owner().isPack() ? Headroom.PACK : Headroom.UPLOAD);
       var before = change.find(record.key());
       var asOf = new LogPosition(container.orElseThrow().number, end);
       write(record, append.body());
@@ -440,7 +442,7 @@ final class ContainerLog {
     }
 
     private void addErase(WriteRequest.Erase erase) throws IOException {
-      growTo(end + headerBytes(erase), false);
+      growTo(end + headerBytes(erase), Headroom.NONE);
       for (var key : erase.keys()) {
         var asOf = new LogPosition(container.orElseThrow().number, end);
         tombstone(key, change.find(key), asOf);
@@ -454,7 +456,7 @@ final class ContainerLog {
         throw new DiskFullException(
             files.description() + " has too little space to copy shards out of containers");
       }
-      growTo(end + RecordFormat.recordBytes(record, end), false);
+      growTo(end + RecordFormat.recordBytes(record, end), Headroom.NONE);
       boolean stillNeeded =
           switch (record) {
             case ContainerRecord.Shard shard ->
@@ -506,12 +508,13 @@ final class ContainerLog {
       recordCount++;
     }
 
-    private void growTo(long length, boolean keepsReserve) throws IOException {
+    private void growTo(long length, Headroom headroom) throws IOException {
       var target = container.orElseThrow();
       if (length <= target.preallocated()) {
         return;
       }
-      long room = freeSpace().orElse(Long.MAX_VALUE);
+      boolean keepsReserve = headroom != Headroom.NONE;
+      long room = freeSpace(keepsReserve ? headroom : Headroom.UPLOAD).orElse(Long.MAX_VALUE);
       long step =
           keepsReserve || room > 0
               ? config.preallocationBytes(length)
@@ -712,7 +715,7 @@ final class ContainerLog {
   /** Returns true if the state does not match the free space any more. Any thread. */
   boolean isSpaceStateStale() {
     var reported = state;
-    var free = freeSpace();
+    var free = freeSpace(Headroom.UPLOAD);
     if (free.isEmpty()) {
       return false;
     }
@@ -727,7 +730,7 @@ final class ContainerLog {
 
   /** Returns the free space without the reserve. Any thread. */
   long freeBytes() {
-    return freeSpace().orElse(0);
+    return freeSpace(Headroom.UPLOAD).orElse(0);
   }
 
   /** Returns true if the disk should be compacted more thoroughly. Any thread. */
@@ -739,10 +742,13 @@ final class ContainerLog {
    * Returns the free space without the reserve, empty if the file system does not report it. A disk
    * that is missing is not full.
    */
-  private OptionalLong freeSpace() {
+  private OptionalLong freeSpace(Headroom headroom) {
     try {
       long byLimit = config.maxBytes() - totals().usedBytes();
-      long free = Math.min(files.usableBytes(), byLimit) - config.reserveBytes();
+      long free =
+          Math.min(files.usableBytes(), byLimit)
+              - config.reserveBytes()
+              - headroom.bytes(config, capacityBytes());
       return OptionalLong.of(Math.max(0, free));
     } catch (IOException failure) {
       LOG.debug("{}: cannot determine the free space", files.description(), failure);

@@ -1,6 +1,7 @@
 package ninebark.storagenode.shard;
 
 import java.util.Optional;
+import ninebark.storagenode.DiskStatus;
 
 /**
  * Limits of each disk.
@@ -68,7 +69,10 @@ public record ShardStoreConfig(long reserveBytes, Optional<Long> capacityBytes, 
   ShardStoreConfig fitting(long deviceBytes) {
     return withContainerBytes(
         Math.min(
-            containerBytes(), Math.max(LEAST_CONTAINER_BYTES, deviceBytes / LEAST_CONTAINERS)));
+            containerBytes(),
+            Math.max(
+                LEAST_CONTAINER_BYTES,
+                DiskStatus.compactionUnitBytes(Math.min(deviceBytes, maxBytes())))));
   }
 
   ShardStoreConfig withContainerBytes(long bytes) {

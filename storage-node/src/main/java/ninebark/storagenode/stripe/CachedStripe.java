@@ -81,8 +81,9 @@ final class CachedStripe {
   private boolean read(PlacementGroup group, int from, MemorySegment into) {
     int done = 0;
     while (done < into.byteSize()) {
-      int index = (from + done) / extent.shardBytes();
-      int offset = (from + done) % extent.shardBytes();
+      int at = extent.offset() + from + done;
+      int index = at / extent.shardBytes();
+      int offset = at % extent.shardBytes();
       int bytes = (int) Math.min(extent.shardBytes() - offset, into.byteSize() - done);
       var shard = shard(group, index);
       if (shard.isEmpty() || !shard.get().read(offset, into.asSlice(done, bytes))) {

@@ -10,6 +10,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeKind;
@@ -45,6 +46,10 @@ final class ClusterDisks {
     return map.get().groups(kind);
   }
 
+  List<PlacementGroup> groups(Packs.Target target) {
+    return target.groups().stream().map(map.get()::group).flatMap(Optional::stream).toList();
+  }
+
   PlacementGroup group(GroupId id) throws IOException {
     var current = map.get();
     return current
@@ -66,6 +71,11 @@ final class ClusterDisks {
   /** Returns true if the disk should get new shards. */
   boolean takesWrites(DiskId id) {
     return hasState(id, DiskState.UP) && !health.isAvoided(id);
+  }
+
+  /** Returns the same, optionally also for a full disk. */
+  boolean takesWrites(DiskId id, boolean mayBeFull) {
+    return takesWrites(id) || (mayBeFull && hasState(id, DiskState.FULL) && !health.isAvoided(id));
   }
 
   boolean hasState(DiskId id, DiskState state) {

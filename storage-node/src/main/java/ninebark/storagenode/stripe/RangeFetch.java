@@ -49,7 +49,7 @@ final class RangeFetch {
     this.group = group;
     int at = 0;
     for (var range : ranges) {
-      int from = range.from;
+      int from = extent.offset() + range.from;
       int end = from + range.length;
       while (from < end) {
         int offset = from % extent.shardBytes();

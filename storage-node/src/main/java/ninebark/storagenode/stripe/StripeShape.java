@@ -35,7 +35,10 @@ record StripeShape(Scheme scheme, int length, int storedData, int shardBytes) {
 
   static StripeShape of(Scheme scheme, Extent extent) {
     return new StripeShape(
-        scheme, extent.storedLength(), extent.storedDataShardCount(), extent.shardBytes());
+        scheme,
+        extent.wholeStripe().storedLength(),
+        extent.storedDataShardCount(),
+        extent.shardBytes());
   }
 
   /**

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -22,9 +24,12 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
@@ -34,8 +39,11 @@ import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.UnwritableException;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.background.ClientTraffic;
+import ninebark.storagenode.trace.StepKind;
+import ninebark.storagenode.trace.Trace;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +62,14 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   /** Short reads take a small buffer, which has room for one encrypted block. */
   private static final int SMALL_PIECE_BYTES = EncryptedLength.BLOCK_BYTES + TAGS_BYTES;
+
+  /**
+   * The longest wait of a stripe for space that is being freed; clients time out after 30 s or
+   * more.
+   */
+  static final Duration SPACE_WAIT = Duration.ofSeconds(20);
+
+  private static final Duration SPACE_POLL_INTERVAL = Duration.ofMillis(100);
 
   private static final Logger LOG = LoggerFactory.getLogger(StripeStore.class);
 
@@ -86,6 +102,8 @@ public final class StripeStore implements Stripes, AutoCloseable {
   final UseCount users = new UseCount();
 
   private final Function<Scheme, Codec> codecs = Codecs.cached();
+  private final PackStore packs;
+  private volatile BooleanSupplier isReclaiming = () -> false;
   private final InstantSource clock;
   private final Supplier<RandomGenerator> randomness;
 
@@ -148,6 +166,37 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("piece", pieceBuffers);
     metrics.registerPool("compressed-piece", compressedPieceBuffers);
     metrics.registerPool("rebuild", reconstructionBuffers);
+    packs = new PackStore(this, arena);
+  }
+
+  /**
+   * Lets writes to full disks wait instead of fail while the space of deleted data is being freed.
+   */
+  public void waitForSpaceWhile(BooleanSupplier isReclaiming) {
+    this.isReclaiming = isReclaiming;
+  }
+
+  boolean isReclaiming() {
+    return isReclaiming.getAsBoolean();
+  }
+
+  /** Waits a moment if space is being freed. After the deadline, the failure asks for a retry. */
+  void awaitSpace(DiskFullException full, Deadline deadline)
+      throws IOException, InterruptedException {
+    if (!isReclaiming()) {
+      throw full;
+    }
+    if (deadline.left().isZero()) {
+      throw new UnwritableException("the disks are full until deleted data is freed", full);
+    }
+    long began = System.nanoTime();
+    Thread.sleep(SPACE_POLL_INTERVAL);
+    Trace.current().add(StepKind.PLACEMENT, "free space", began);
+  }
+
+  @Override
+  public Packs packs() {
+    return packs;
   }
 
   @Override
@@ -280,6 +329,11 @@ public final class StripeStore implements Stripes, AutoCloseable {
     @Override
     public Stripes with(DataCipher other) {
       return store.with(other);
+    }
+
+    @Override
+    public Packs packs() {
+      return store.packs;
     }
 
     @Override

@@ -26,6 +26,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
@@ -80,9 +81,16 @@ final class StripeWrite {
 
   private StripeShape shape;
 
+  /** Present if the stripe is a pack. */
+  private Optional<Packs.Target> pack = Optional.empty();
+
   /** Disks that did not store a shard of this stripe; further attempts avoid them. */
   private final Set<DiskId> failed = new HashSet<>();
 
+  /** From then on, the shard of a full disk is left out although space is being freed. */
+  private final Deadline spaceDeadline = Deadline.after(StripeStore.SPACE_WAIT.dividedBy(2));
+
+  private boolean isFirstAttempt = true;
   private final Runnable release;
   private final List<ShardAppend> appends = new ArrayList<>();
   private final CompletableFuture<Written> outcome = new CompletableFuture<>();
@@ -213,6 +221,37 @@ final class StripeWrite {
         .start();
   }
 
+  /**
+   * Writes a pack.
+   *
+   * @param buffer holds its {@code packBytes}, with space for padding and parity
+   */
+  static StripeWrite pack(
+      StripeStore store,
+      Scheme scheme,
+      Packs.Target target,
+      int tableOffset,
+      MemorySegment buffer,
+      int packBytes,
+      Runnable release) {
+    var serials = new AtomicLong(store.random().nextLong());
+    int length = EncryptedLength.plain(packBytes);
+    var write =
+        new StripeWrite(
+            store,
+            Optional.empty(),
+            StripeKind.of(scheme),
+            StripeOwner.ofPack(tableOffset),
+            serials,
+            buffer,
+            length,
+            length,
+            store.newStripe(serials.getAndIncrement()),
+            release);
+    write.pack = Optional.of(target);
+    return write.start();
+  }
+
   private StripeWrite start() {
     store.users.retain();
     Thread.ofVirtual().name("stripe-write").start(Trace.carry(this::run));
@@ -248,7 +287,7 @@ final class StripeWrite {
       split();
       store.codec(scheme).encode(shards, shape.shardBytes());
       Trace.current().add(StepKind.ENCODING, encryptionId, began);
-      var stored = writeToGroup();
+      var stored = writeWhenSpaceIsFree();
       if (Crc.CRC32C.of(buffer.asSlice(0, shape.length())) != checksums.encrypted()) {
         eraseLater(stored.extent());
         throw new IOException(
@@ -280,6 +319,22 @@ final class StripeWrite {
     }
   }
 
+  private DegradedStripe writeWhenSpaceIsFree() throws IOException, InterruptedException {
+    var deadline = Deadline.after(StripeStore.SPACE_WAIT);
+    while (true) {
+      try {
+        return writeToGroup();
+      } catch (DiskFullException full) {
+        if (pack.isPresent()) {
+          // Compaction needs this pack's memory to free space.
+          throw full;
+        }
+        store.awaitSpace(full, deadline);
+        failed.clear();
+      }
+    }
+  }
+
   private DegradedStripe writeToGroup() throws IOException, InterruptedException {
     List<PlacementGroup> tried = new ArrayList<>();
     Optional<IOException> firstFailure = Optional.empty();
@@ -289,10 +344,17 @@ final class StripeWrite {
       var plain = new Extent(encryptionId, group.id(), length, shape.shardBytes());
       var first = plainLength < length ? plain.compressedTo(plainLength) : plain;
       var extent =
-          attempt == 1 && cipher.isPresent()
+          isFirstAttempt && cipher.isPresent()
               ? first
               : first.withStripe(group.id(), store.newStripe(serials.getAndIncrement()));
+      isFirstAttempt = false;
       var result = append(group, extent);
+      if (result.failure.orElse(null) instanceof DiskFullException full
+          && !hasCompleteGroup(tried)
+          && prefersWaiting()) {
+        eraseLater(extent);
+        throw full;
+      }
       boolean hasAnotherGroup = attempt < MAX_ATTEMPTS && hasCompleteGroup(tried);
       if (result.isDurable && (result.missing.isEmpty() || !hasAnotherGroup)) {
         return acknowledge(group, extent, result.missing);
@@ -313,7 +375,9 @@ final class StripeWrite {
       store.listener.degraded(extent, group, missing);
     }
     store.metrics.stripesWritten.increment();
-    store.traffic.addWritten(extent.length());
+    if (pack.isEmpty()) {
+      store.traffic.addWritten(extent.length());
+    }
     store.metrics.bytesSaved.increment((double) extent.length() - extent.plainLength());
     store.metrics.remainingRedundancy.record((double) scheme.m() - missing.size());
     if (!missing.isEmpty()) {
@@ -410,8 +474,11 @@ final class StripeWrite {
       throws IOException, InterruptedException {
     var timeout = Deadline.after(store.config.internal().diskWait());
     while (true) {
-      var groups = store.disks.groups(kind);
+      var groups = groups();
       var chosen = choose(groups, tried);
+      if (chosen.filter(this::lacksSpace).isPresent() && prefersWaiting()) {
+        throw new DiskFullException("a disk has no free space for a stripe of " + scheme);
+      }
       if (chosen.isPresent()) {
         return chosen.get();
       }
@@ -456,8 +523,12 @@ final class StripeWrite {
     return byMissing.isEmpty() ? List.of() : byMissing.firstEntry().getValue();
   }
 
+  private List<PlacementGroup> groups() {
+    return pack.map(store.disks::groups).orElseGet(() -> store.disks.groups(kind));
+  }
+
   private boolean hasCompleteGroup(List<PlacementGroup> tried) {
-    return store.disks.groups(kind).stream()
+    return groups().stream()
         .anyMatch(
             group ->
                 !tried.contains(group)
@@ -483,7 +554,8 @@ final class StripeWrite {
 
   /** Returns true for a disk that accepts shards and has not failed to store one of this stripe. */
   private boolean takesWrites(DiskId disk) {
-    return !failed.contains(disk) && store.disks.takesWrites(disk);
+    return !failed.contains(disk)
+        && store.disks.takesWrites(disk, pack.isPresent() && pack.get().freesSpace());
   }
 
   private boolean isOnOwnDisks(PlacementGroup group) {
@@ -506,6 +578,20 @@ final class StripeWrite {
     return new UnwritableException(
         "too few disks accept writes: a stripe of %s needs %s of %s"
             .formatted(scheme, scheme.k() + Math.min(1, scheme.m()), scheme.n()));
+  }
+
+  /** Returns true if a shard would be missing because its disk is full. */
+  private boolean lacksSpace(PlacementGroup group) {
+    return writtenShards()
+        .anyMatch(
+            shard ->
+                isFull(group.disks().get(shard))
+                    && HandoffDisks.writeTarget(group, shard, this::takesWrites).isEmpty());
+  }
+
+  /** Returns true if waiting for space is better than leaving out the shard of a full disk. */
+  private boolean prefersWaiting() {
+    return pack.isPresent() || (!spaceDeadline.left().isZero() && store.isReclaiming());
   }
 
   private boolean isFull(DiskId id) {

@@ -1,0 +1,57 @@
+package ninebark.storagenode;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Writes packs. A pack is one large stripe that holds the stored bytes of many extents, its
+ * members, and a table of their owners. So a member usually lies on one disk, and repair handles
+ * few large shards. Packing needs no key.
+ *
+ * <p>Threads: safe for any number; one pack is written at a time.
+ */
+public interface Packs {
+  /**
+   * The places for a new pack.
+   *
+   * @param groups at least one, all with the same scheme
+   * @param freesSpace true if the pack replaces larger packs, so that full disks accept it
+   */
+  record Target(List<GroupId> groups, boolean freesSpace) {
+    public Target {
+      groups = List.copyOf(groups);
+    }
+
+    public static Target of(List<PlacementGroup> groups, boolean freesSpace) {
+      return new Target(groups.stream().map(PlacementGroup::id).toList(), freesSpace);
+    }
+  }
+
+  /** A member of a pack, with its encrypted owner. */
+  record Member(Extent extent, StripeOwner owner) {}
+
+  /** Limits the rate of packing. */
+  interface Throttle {
+    Throttle NONE = _ -> {};
+
+    /** Waits until this many more bytes may be copied. */
+    void await(long bytes) throws IOException;
+  }
+
+  /** Returns the stored length of the members of a full pack. A single member may be longer. */
+  long capacity(Target target) throws IOException;
+
+  /**
+   * Writes one pack with all its shards, reads it back and compares it.
+   *
+   * @param members distinct extents, in the order in which they are read and stored
+   * @return the new extent of each member. Unreadable members are logged and left out
+   * @throws DiskFullException if no group has space
+   */
+  Map<Extent, Extent> write(List<Extent> members, Target target, Throttle throttle)
+      throws IOException;
+
+  /** Reads the table of a pack, which begins at the offset of the pack's owner. */
+  List<Member> members(Extent pack, int tableOffset) throws IOException;
+}
