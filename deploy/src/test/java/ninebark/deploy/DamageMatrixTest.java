@@ -165,6 +165,10 @@ class DamageMatrixTest {
               RequestBody.fromBytes(body));
           objects.put(key, body);
         }
+        if (round == 0) {
+          // So half of the objects are in packs.
+          assertThat(store.reencode("STANDARD").get("reencodedVersions").asInt()).isEqualTo(4);
+        }
         var mirrors = whole.resolve("index-mirrors");
         Await.await(
             TIMEOUT,

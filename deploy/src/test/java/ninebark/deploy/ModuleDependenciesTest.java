@@ -110,7 +110,7 @@ class ModuleDependenciesTest {
               "folder",
               "mirror snapshot",
               "raft",
-              "lease partition quota recovery"),
+              "lease pack partition quota recovery"),
           "deploy",
           List.of("setup", "admin", "process", ""));
 

@@ -3,19 +3,26 @@ package ninebark.deploy;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.credentials.RootCredentials;
+import ninebark.gateway.client.ClientKey;
 import ninebark.metadata.fixture.Splitter;
+import ninebark.storagenode.fixture.Waiting;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.kms.KmsClient;
 import software.amazon.awssdk.services.s3.S3Client;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A store in the JVM of the test, for tests that need neither a process nor its command line. It
@@ -115,6 +122,25 @@ public final class TestStore implements AutoCloseable {
   /** Returns the address of the admin listener, for the option {@code --admin}. */
   String admin() {
     return HostPort.format(store.adminAddress());
+  }
+
+  /** Moves all objects of a class into packs, and returns the progress at the end. */
+  JsonNode reencode(String storageClass) throws Exception {
+    Waiting.awaitNextMillisecond();
+    var root = new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
+    var admin = new AdminClient(URI.create("http://" + admin()), Optional.empty(), () -> root);
+    CommandOutput.printed(0, "reencode", storageClass, "--admin", admin());
+    Callable<JsonNode> progress =
+        () ->
+            JsonMapper.shared()
+                .readTree(admin.query("/reencoding", Map.of()))
+                .required("reencodings")
+                .valueStream()
+                .filter(each -> each.required("storageClass").asString().equals(storageClass))
+                .findFirst()
+                .orElseThrow();
+    Await.await(Duration.ofMinutes(3), () -> progress.call().toString().contains("finished"));
+    return progress.call();
   }
 
   AdminPages pages() {

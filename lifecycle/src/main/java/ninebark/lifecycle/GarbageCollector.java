@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -293,8 +294,24 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     List<Extent> extents = rows.stream().flatMap(row -> row.extents().stream()).toList();
     stripes.erase(extents);
     partition.submit(new Command.RemoveGarbage(rows.stream().map(Garbage::id).toList()));
-    garbageStripes.increment(extents.size());
-    return extents.size();
+    int count =
+        extents.size()
+            + eraseUnknown(rows.stream().flatMap(row -> row.sharedPacks().stream()).toList());
+    garbageStripes.increment(count);
+    return count;
+  }
+
+  /** Erases the packs that no partition references any more, and returns their number. */
+  private int eraseUnknown(List<Extent> packs) throws IOException {
+    if (packs.isEmpty()) {
+      return 0;
+    }
+    var known =
+        Set.copyOf(
+            index.query(new Query.FindKnownStripes(packs.stream().map(Extent::stripe).toList())));
+    var unknown = packs.stream().filter(pack -> !known.contains(pack.stripe())).toList();
+    stripes.erase(unknown);
+    return unknown.size();
   }
 
   /** Finishes what gateways left that ended during a rename between partitions of the index. */

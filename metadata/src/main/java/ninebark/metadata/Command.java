@@ -268,15 +268,29 @@ public sealed interface Command<R extends Reply> {
   record SaveReencoding(Reencoding reencoding) implements Root<Reply.Done> {}
 
   /**
-   * Replaces a stripe by a copy in another placement group. Refused unless this reference is the
-   * only one to the old stripe, which then becomes garbage.
+   * Replaces extents by others with the same data; the old ones become garbage. One command must
+   * reference all members of a new pack: a pack is erased when its last reference is gone.
    *
-   * @param partition number of the partition with the reference
-   * @param reference the only reference to the old stripe
-   * @param newExtent has the same length as the old one
+   * @param partition number of the partition with the references
    */
-  record MoveStripe(long partition, ExtentReference reference, StripeId oldStripe, Extent newExtent)
-      implements Root<Reply.MoveStripe> {}
+  record MoveStripes(long partition, List<ExtentMove> moves) implements Root<Reply.MoveStripes> {
+    public MoveStripes {
+      moves = List.copyOf(moves);
+    }
+
+    /** Moves one extent. */
+    public MoveStripes(long partition, ExtentReference reference, Extent from, Extent to) {
+      this(partition, List.of(new ExtentMove(reference, List.of(from), List.of(to))));
+    }
+  }
+
+  /** Replaces consecutive extents of a row. */
+  record ExtentMove(ExtentReference reference, List<Extent> from, List<Extent> to) {
+    public ExtentMove {
+      from = List.copyOf(from);
+      to = List.copyOf(to);
+    }
+  }
 
   /** Removes one partition's saved replies of uploads completed at or before this moment. */
   record ForgetCompletedUploads(long beforeMillis, int limit)

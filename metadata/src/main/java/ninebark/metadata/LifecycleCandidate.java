@@ -50,4 +50,8 @@ public record LifecycleCandidate(
 
     record DeleteMarker() implements Kind {}
   }
+
+  public Query.VersionName name() {
+    return new Query.VersionName(key, version);
+  }
 }

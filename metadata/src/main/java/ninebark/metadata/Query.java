@@ -154,6 +154,33 @@ public sealed interface Query<R> {
     }
   }
 
+  /**
+   * Reads the rows with the extents of several versions, as far as one partition and one page have
+   * them.
+   *
+   * @param versions at least one, in the order of their keys
+   * @param firstPart number of the part at which the first version continues; 0 for its beginning
+   */
+  record ReadReferences(BucketId bucket, List<VersionName> versions, int firstPart)
+      implements OfKey<VersionReferences> {
+    public ReadReferences {
+      versions = List.copyOf(versions);
+    }
+  }
+
+  /**
+   * @param references those of the first versions that were asked for; at least one list
+   * @param nextPart present if the last of these versions has further parts
+   */
+  record VersionReferences(
+      long partition,
+      List<List<ExtentReference.ReferencedExtents>> references,
+      Optional<Integer> nextPart) {
+    public VersionReferences {
+      references = List.copyOf(references);
+    }
+  }
+
   /** A version or delete marker of a bucket. */
   record VersionName(ObjectKey key, VersionId id) {}
 
@@ -434,6 +461,9 @@ public sealed interface Query<R> {
 
   /** Returns those of these stripes that the index references, including the garbage queue. */
   record FindKnownStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}
+
+  /** Lists the packs that the index references, in the order of their ids. */
+  record ListPacks(Optional<StripeId> after, int limit) implements OfAllPartitions<List<PackUse>> {}
 
   /** Returns those of these stripes that more than one row references. */
   record FindSharedStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}

@@ -43,6 +43,14 @@ public record Reencoding(
    */
   public record Counts(long examined, long rewritten, long rewrittenBytes, long failed) {
     public static final Counts ZERO = new Counts(0, 0, 0, 0);
+
+    public Counts plus(Counts more) {
+      return new Counts(
+          examined + more.examined,
+          rewritten + more.rewritten,
+          rewrittenBytes + more.rewrittenBytes,
+          failed + more.failed);
+    }
   }
 
   /** Returns the progress of a new run over versions of any age. */

@@ -1,6 +1,7 @@
 package ninebark.metadata;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -186,14 +187,23 @@ public sealed interface Reply {
     record HeldByAnother(UUID holder) implements AcquireLease {}
   }
 
-  sealed interface MoveStripe extends Reply {
-    record Moved() implements MoveStripe {}
+  sealed interface MoveStripes extends Reply {
+    /**
+     * At least one move was applied.
+     *
+     * @param skipped positions of the moves whose rows no longer had the old extents
+     */
+    record Moved(List<Integer> skipped) implements MoveStripes {
+      public Moved {
+        skipped = List.copyOf(skipped);
+      }
+    }
 
-    /** The row no longer references the stripe, or other rows do as well. */
-    record ReferenceChanged() implements MoveStripe {}
+    /** No row has its old extents any more, or the partition is not trimmed since its split. */
+    record ReferenceChanged() implements MoveStripes {}
 
     /** The new stripe is older than the GC watermark and may already be erased. */
-    record BelowGcWatermark() implements MoveStripe {}
+    record BelowGcWatermark() implements MoveStripes {}
   }
 
   sealed interface PutObject extends Reply {

@@ -33,6 +33,9 @@ public record DiskStatus(
   /** The same for small disks, as a part of their size. */
   private static final int LOW_SPACE_DIVISOR = 4;
 
+  /** A nearly full disk compacts containers with fewer live bytes than this. */
+  public static final int MIN_LIVE_PERCENT_NEARLY_FULL = 95;
+
   private static final int COMPACTION_UNIT_DIVISOR = 128;
 
   /**
@@ -49,7 +52,19 @@ public record DiskStatus(
 
   /** Returns true if the disk is nearly full, and compaction will not free enough. */
   public boolean needsSpace() {
-    return state.isSound() && freeBytes + reclaimableBytes < lowSpaceBytes(capacityBytes);
+    return state.isSound() && freeBytes + compactableBytes() < lowSpaceBytes(capacityBytes);
+  }
+
+  /**
+   * Returns true if the disk is full, and has so much garbage that a container must be compacted.
+   */
+  public boolean isAboutToHaveSpace() {
+    return state == DiskState.FULL && compactableBytes() > 0;
+  }
+
+  /** Returns the garbage that compaction certainly frees, however it is spread over containers. */
+  private long compactableBytes() {
+    return Math.max(0, reclaimableBytes - usedBytes / 100 * (100 - MIN_LIVE_PERCENT_NEARLY_FULL));
   }
 
   public static DiskStatus offline(Optional<DiskFault> fault) {

@@ -1,5 +1,6 @@
 package ninebark.storagenode;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -85,6 +86,11 @@ public record Extent(
         compressedLength,
         Optional.of(encryptionId()),
         Optional.of(new InPack(offset, memberBytes, pack.storedLength())));
+  }
+
+  /** Returns the object's bytes in these extents. */
+  public static long length(List<Extent> extents) {
+    return extents.stream().mapToLong(Extent::length).sum();
   }
 
   public boolean isPacked() {

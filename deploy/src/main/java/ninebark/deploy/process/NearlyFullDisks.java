@@ -1,13 +1,16 @@
 package ninebark.deploy.process;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import ninebark.gateway.record.RunningReads;
 import ninebark.lifecycle.GarbageCollector;
 import ninebark.metadata.Content;
@@ -15,6 +18,7 @@ import ninebark.metadata.Garbage;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.IndexSnapshots;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.StripeId;
 
@@ -39,10 +43,15 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
 
   private static final long MAX_MIN_GARBAGE_BYTES = 1L << 30;
 
+  /** The time in which compaction notices what garbage collection has left to it. */
+  private static final Duration HAND_OVER = Duration.ofSeconds(3);
+
   private final Supplier<Collection<DiskStatus>> disks;
   private final Index index;
   private final IndexSnapshots snapshots;
   private final Supplier<RunningReads> reads;
+  private final BooleanSupplier isCompactingPacks;
+  private volatile Deadline reclaimingUntil = Deadline.after(Duration.ZERO);
 
   /** Contents of the last snapshots, newest first. */
   private final Deque<IndexSnapshots.Coverage> coverages = new ArrayDeque<>();
@@ -51,7 +60,9 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
       Supplier<Collection<DiskStatus>> disks,
       Index index,
       IndexSnapshots snapshots,
-      Supplier<RunningReads> reads) {
+      Supplier<RunningReads> reads,
+      BooleanSupplier isCompactingPacks) {
+    this.isCompactingPacks = isCompactingPacks;
     this.disks = disks;
     this.index = index;
     this.snapshots = snapshots;
@@ -72,7 +83,8 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
     long now = index.query(new Query.ReadClock()).millis();
     // A clock that was ahead is corrected: the older times mean nothing any more.
     coverages.removeIf(coverage -> coverage.clockMillis() > now);
-    if (index.query(new Query.CountGarbage()).bytes() >= minGarbageBytes()) {
+    if (isWorthErasing()) {
+      reclaimingUntil = Deadline.after(HAND_OVER);
       snapshots.request();
     }
     var usable =
@@ -85,6 +97,24 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
     // Requests that are undecided from now on cannot find what was deleted before that snapshot.
     return new GarbageCollector.Unused(
         usable.map(IndexSnapshots.Coverage::clockMillis).orElse(0L), isRead());
+  }
+
+  /** An emptied pack frees more than the few bytes that its garbage row counts. */
+  private boolean isWorthErasing() throws IOException {
+    return isCompactingPacks.getAsBoolean()
+        || index.query(new Query.CountGarbage()).bytes() >= minGarbageBytes();
+  }
+
+  /** Returns true if deleted data is about to become free space. Any thread. */
+  boolean isReclaiming() {
+    try {
+      return !reclaimingUntil.left().isZero()
+          || disks.get().stream().anyMatch(DiskStatus::isAboutToHaveSpace)
+          || isWorthErasing();
+    } catch (IOException _) {
+      // Nothing is freed without the index.
+      return false;
+    }
   }
 
   /** Returns a test whether garbage is being sent to a client. */
@@ -102,7 +132,8 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
     }
     return garbage ->
         garbage.parts().filter(parts::contains).isPresent()
-            || garbage.extents().stream().anyMatch(extent -> stripes.contains(extent.stripe()));
+            || Stream.concat(garbage.extents().stream(), garbage.sharedPacks().stream())
+                .anyMatch(extent -> stripes.contains(extent.stripe()));
   }
 
   private long minGarbageBytes() {

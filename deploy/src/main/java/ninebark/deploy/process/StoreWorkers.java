@@ -1,5 +1,7 @@
 package ninebark.deploy.process;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -14,6 +16,7 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.GarbageCollector;
+import ninebark.lifecycle.PackCompactor;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.rules.ReencodingWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
@@ -29,6 +32,7 @@ import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.RealDiskFiles;
+import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.stripe.StripeStore;
 
 /**
@@ -46,6 +50,7 @@ final class StoreWorkers {
   private final SecureRandom random;
   private final StoreData data;
   private final Optional<IndexSnapshots> snapshots;
+  private final PackCompactor compactor;
 
   final BooleanSupplier isBackgroundLeader;
   final ClientTraffic traffic = new ClientTraffic();
@@ -78,18 +83,43 @@ final class StoreWorkers {
     // Before the first status is requested.
     diskFailover.noteDisks();
     rebalancer = resources.add(rebalancer());
+    stripes = resources.add(stripes(config.stripes(), traffic, meters));
     stripeRebalancer = resources.add(stripeRebalancer());
-    stripes = resources.add(stripes());
     snapshots = data.replica.map(present -> resources.add(snapshots(present), data.folder.index()));
-    garbageCollector = resources.add(garbageCollector(runningReads));
     transitions = transitions();
+    compactor =
+        resources.add(
+            new PackCompactor(
+                data.index,
+                stripes,
+                data.map,
+                () -> diskStates().stream().anyMatch(DiskStatus::needsSpace),
+                transitions::throttle,
+                meters));
+    var nearlyFull =
+        snapshots
+            .filter(_ -> data.nodes.isEmpty())
+            .map(
+                present ->
+                    new NearlyFullDisks(
+                        this::diskStates,
+                        data.index,
+                        present,
+                        runningReads,
+                        compactor::isFreeingSpace));
+    nearlyFull.ifPresent(disks -> stripes.waitForSpaceWhile(disks::isReclaiming));
+    garbageCollector =
+        resources.add(
+            garbageCollector(
+                nearlyFull.isPresent() ? nearlyFull.get() : GarbageCollector.EarlyErasure.NONE));
     rules = new DocumentRules(data.index, config.tiering());
     lifecycle =
         resources.add(
             new LifecycleWorker(data.index, rules, transitions, clock, config.lifecycle(), meters));
     reencodings =
         resources.add(
-            new ReencodingWorker(data.index, transitions, clock, config.lifecycle(), meters));
+            new ReencodingWorker(
+                data.index, transitions, compactor::request, clock, config.lifecycle(), meters));
     accesses =
         resources.add(new AccessRecorder(data.index, config.lifecycle().day(), clock, meters));
   }
@@ -108,6 +138,7 @@ final class StoreWorkers {
     garbageCollector.start(mayDelete);
     lifecycle.start(mayDelete);
     reencodings.start(isBackgroundLeader);
+    compactor.start(isBackgroundLeader);
     accesses.start();
   }
 
@@ -164,6 +195,7 @@ final class StoreWorkers {
         data.map,
         data.disks::disk,
         data.index,
+        stripes,
         this::areDisksNeeded,
         loss -> scrubber.repair().report(loss),
         isBackgroundLeader,
@@ -177,9 +209,9 @@ final class StoreWorkers {
     return scrubber.clientsAreBusy() || scrubber.repair().isUrgent();
   }
 
-  private StripeStore stripes() {
+  private StripeStore stripes(StripeConfig memory, ClientTraffic traffic, MeterRegistry meters) {
     return new StripeStore(
-        config.stripes(),
+        memory,
         data.cipher,
         data.map,
         data.disks::disk,
@@ -191,12 +223,19 @@ final class StoreWorkers {
   }
 
   private IndexSnapshots snapshots(SelfRepairingIndex present) {
+    // Uploads that wait for space hold their buffers, and only a snapshot can free that space.
+    var ownStripes =
+        resources.add(
+            stripes(
+                config.stripes().withLeastMemory(),
+                new ClientTraffic(),
+                new SimpleMeterRegistry()));
     return new IndexSnapshots(
         data.folder.indexCopy(),
         present,
         data.index,
         new IndexSnapshots.Storage(
-            stripes,
+            ownStripes,
             StorageClasses.STANDARD,
             () -> data.classes.kind(StorageClasses.STANDARD).scheme(),
             this::newContentId),
@@ -206,15 +245,11 @@ final class StoreWorkers {
         meters);
   }
 
-  private GarbageCollector garbageCollector(Supplier<RunningReads> runningReads) {
+  private GarbageCollector garbageCollector(GarbageCollector.EarlyErasure early) {
     return new GarbageCollector(
         data.index,
         stripes,
-        snapshots
-            .filter(_ -> data.nodes.isEmpty())
-            .<GarbageCollector.EarlyErasure>map(
-                present -> new NearlyFullDisks(this::diskStates, data.index, present, runningReads))
-            .orElse(GarbageCollector.EarlyErasure.NONE),
+        early,
         clock,
         config.garbageCollection(),
         data.creationTimes::setGcWatermark,

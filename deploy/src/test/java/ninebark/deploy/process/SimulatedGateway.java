@@ -48,8 +48,10 @@ import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.lifecycle.GarbageCollectionConfig;
 import ninebark.lifecycle.GarbageCollector;
+import ninebark.lifecycle.PackCompactor;
 import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.lifecycle.rules.LifecycleWorker;
+import ninebark.lifecycle.rules.ReencodingWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -223,17 +225,6 @@ public final class SimulatedGateway {
             clock,
             RebalanceConfig.DEFAULT,
             meters);
-    var stripeRebalancer =
-        new StripeRebalancer(
-            map,
-            disks::disk,
-            index,
-            this::areDisksNeeded,
-            loss -> scrubber.repair().report(loss),
-            backgroundLeader::isHeld,
-            creationTimes,
-            RebalanceConfig.DEFAULT,
-            meters);
     var stripes =
         new StripeStore(
             STRIPES,
@@ -244,6 +235,18 @@ public final class SimulatedGateway {
             SimulatedGateway::random,
             scrubber,
             traffic,
+            meters);
+    var stripeRebalancer =
+        new StripeRebalancer(
+            map,
+            disks::disk,
+            index,
+            stripes,
+            this::areDisksNeeded,
+            loss -> scrubber.repair().report(loss),
+            backgroundLeader::isHeld,
+            creationTimes,
+            RebalanceConfig.DEFAULT,
             meters);
     var garbageCollector =
         new GarbageCollector(
@@ -271,6 +274,10 @@ public final class SimulatedGateway {
             clock,
             lifecycle,
             meters);
+    var compactor =
+        new PackCompactor(index, stripes, map, () -> false, transitions::throttle, meters);
+    var reencodings =
+        new ReencodingWorker(index, transitions, compactor::request, clock, lifecycle, meters);
     var rootKeys = RootKeys.of(rootKey);
     var gateway =
         Gateway.start(
@@ -327,6 +334,8 @@ public final class SimulatedGateway {
     watcher.start();
     rebalancer.start();
     stripeRebalancer.start();
+    compactor.start(backgroundLeader::isHeld);
+    reencodings.start(backgroundLeader::isHeld);
     garbageCollector.start(backgroundLeader::isHeld);
     lifecycleWorker.start(backgroundLeader::isHeld);
     gateway.feeds().start(backgroundLeader::isHeld);

@@ -109,9 +109,7 @@ final class LifecyclePass {
                   TransitionWorker.Result.Responded(Reply.Transition.NoSuchBucket()) ->
                   Effect.STALE;
               case TransitionWorker.Result.Responded _ -> Effect.REFUSED;
-              case TransitionWorker.Result.Unchanged _,
-                  TransitionWorker.Result.TooLarge _,
-                  TransitionWorker.Result.Failed _ ->
+              case TransitionWorker.Result.Unchanged _, TransitionWorker.Result.Failed _ ->
                   Effect.FAILED;
             };
       };

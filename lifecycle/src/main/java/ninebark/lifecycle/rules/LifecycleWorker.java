@@ -359,8 +359,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
           switch (result) {
             case TransitionWorker.Result.Responded(var reply) -> reply.toString();
             case TransitionWorker.Result.Unchanged() -> "nothing to change";
-            case TransitionWorker.Result.TooLarge(int count) ->
-                count + " stripes exceed the limit of one command";
+
             case TransitionWorker.Result.Failed(var failure) -> Failures.describe(failure);
           };
     };

@@ -6,31 +6,25 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
-import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
-import ninebark.metadata.LifecycleCandidate.Kind;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reencoding.Counts;
 import ninebark.metadata.Reencoding.Stage;
-import ninebark.metadata.Reply;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Re-encodes versions whose encoding does not match their storage class: those older than a day by
+ * Moves versions into packs with the encoding of their storage class: those older than a day by
  * itself, once a day, and those of a class when an operator starts it. It examines all buckets page
  * by page and saves its progress in the index, so that it continues after a crash or in another
  * process. Versions with the right encoding are not rewritten, so a retry is cheap. It shares the
@@ -47,6 +41,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
 
   private final Index index;
   private final TransitionWorker transitions;
+  private final Runnable onFinished;
   private final InstantSource clock;
   private final LifecycleConfig config;
   private final Counter rewrittenBytes;
@@ -56,14 +51,19 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   /** Set before the worker thread starts. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
+  /**
+   * @param onFinished called at the end of each run
+   */
   public ReencodingWorker(
       Index index,
       TransitionWorker transitions,
+      Runnable onFinished,
       InstantSource clock,
       LifecycleConfig config,
       MeterRegistry meters) {
     this.index = index;
     this.transitions = transitions;
+    this.onFinished = onFinished;
     this.clock = clock;
     this.config = config;
     rewrittenBytes =
@@ -104,8 +104,9 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Starts the run of this day over all classes. It leaves out what the one before has covered,
-   * unless that was stopped, failed for some versions, or the encodings have changed since.
+   * Starts the run of this day over all classes. Of the versions that the run before has covered,
+   * it only packs those that are not in packs. It covers them again if that run was stopped, failed
+   * for some versions, or the encodings have changed since.
    */
   private void startDailyRun() throws IOException {
     var next = start(Reencoding.ALL);
@@ -127,7 +128,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     index.submit(new Command.SaveReencoding(next.between(covered, upTo)));
   }
 
-  /** Stops re-encoding a storage class after the current page. */
+  /** Stops re-encoding a storage class after the current batch. */
   public void stopClass(String storageClass) throws IOException {
     for (var reencoding : status()) {
       if (reencoding.storageClass().equals(storageClass) && reencoding.stage() == Stage.RUNNING) {
@@ -146,7 +147,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Processes one page of each running re-encoding.
+   * Processes one batch of each running re-encoding.
    *
    * @return true if there is more to do at once
    */
@@ -154,16 +155,18 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     startDailyRun();
     boolean more = false;
     for (var reencoding : status()) {
-      if (reencoding.stage() == Stage.RUNNING) {
-        index.submit(new Command.SaveReencoding(runPage(reencoding)));
+      // No extent can move until a split of the index is trimmed.
+      if (reencoding.stage() == Stage.RUNNING
+          && index.query(new Query.CountUntrimmedPartitions()) == 0) {
+        index.submit(new Command.SaveReencoding(runBatch(reencoding)));
         more = true;
       }
     }
     return more;
   }
 
-  /** Processes one page and returns the new progress. */
-  private Reencoding runPage(Reencoding reencoding) throws IOException {
+  /** Processes one batch and returns the new progress. */
+  private Reencoding runBatch(Reencoding reencoding) throws IOException {
     var buckets = index.query(new Query.ListAllBuckets(reencoding.bucket(), 1));
     if (buckets.isEmpty()) {
       LOG.info(
@@ -172,6 +175,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
           reencoding.storageClass(),
           reencoding.counts().rewritten(),
           reencoding.counts().failed());
+      onFinished.run();
       return reencoding.withStage(Stage.FINISHED);
     }
     var bucket = buckets.getFirst();
@@ -185,102 +189,25 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
       return reencoding.advancedTo(
           new BucketId(bucket.id().value() + 1), Optional.empty(), reencoding.counts());
     }
-    var tally = transition(bucket, reencoding, page);
-    return tally
-        .map(sum -> reencoding.advancedTo(bucket.id(), walk.lastKey(), sum))
-        .orElseGet(() -> reencoding.advancedTo(bucket.id(), afterKey, reencoding.counts()));
-  }
-
-  /**
-   * Re-encodes the versions of one page. Empty if the bucket's settings have changed: the page must
-   * then be examined again.
-   */
-  private Optional<Counts> transition(
-      Bucket bucket, Reencoding reencoding, List<LifecycleCandidate> page) throws IOException {
-    var requests = new ArrayList<TransitionWorker.Request>();
-    var lengths = new ArrayList<Long>();
-    for (var version : page) {
-      if (version.kind() instanceof Kind.Stored stored
-          && reencoding.covers(version.created())
-          && hasClass(reencoding.storageClass(), stored)) {
-        var storageClass = stored.storageClass();
-        requests.add(
-            new TransitionWorker.Request(
-                version.key(),
-                LifecyclePass.target(version, stored, 0),
-                storageClass,
-                storageClass,
-                Optional.empty()));
-        lengths.add(stored.length());
+    var batch = transitions.batch(bucket, reencoding);
+    var counts = Counts.ZERO;
+    for (int pageCount = 1; !page.isEmpty(); pageCount++) {
+      batch.add(page);
+      boolean isDue = batch.isFull() || pageCount >= config.internal().pagesPerTurn();
+      // Progress can be saved only behind the last version of a key.
+      if (isDue && walk.lastKey().equals(Optional.of(page.getLast().key()))) {
+        break;
       }
-    }
-    long rewritten = 0;
-    long bytes = 0;
-    long failed = 0;
-    var results =
-        transitions.runConcurrently(
-            requests.stream()
-                .<Callable<TransitionWorker.Result>>map(
-                    request -> () -> transitions.transition(bucket, request))
-                .toList());
-    for (int i = 0; i < results.size(); i++) {
-      switch (results.get(i)) {
-        case TransitionWorker.Result.Unchanged() -> {}
-        case TransitionWorker.Result.Responded(var reply) -> {
-          if (reply instanceof Reply.Transition.EpochChanged) {
-            return Optional.empty();
-          } else if (reply instanceof Reply.Transition.Done) {
-            rewritten++;
-            bytes += lengths.get(i);
-          } else if (!(reply instanceof Reply.Transition.NoSuchBucket)) {
-            // The version was changed or removed in the meantime. Another run re-encodes what
-            // remains.
-            failed++;
-            reportFailure(bucket, requests.get(i), "it changed during re-encoding");
-          }
-        }
-        case TransitionWorker.Result.TooLarge(int count) -> {
-          failed++;
-          reportFailure(
-              bucket, requests.get(i), count + " stripes exceed the limit of one command");
-        }
-        case TransitionWorker.Result.Failed(var cause) -> {
-          failed++;
-          reportFailure(bucket, requests.get(i), Failures.describe(cause));
-        }
+      if (batch.isFull()) {
+        counts = counts.plus(batch.finish());
+        batch = transitions.batch(bucket, reencoding);
       }
+      page = walk.next();
     }
-    rewrittenBytes.increment((double) bytes);
-    var sum = reencoding.counts();
-    return Optional.of(
-        new Counts(
-            sum.examined() + requests.size(),
-            sum.rewritten() + rewritten,
-            sum.rewrittenBytes() + bytes,
-            sum.failed() + failed));
-  }
-
-  /**
-   * Returns true if a version belongs to the class, or to an access tier that is encoded like the
-   * class.
-   */
-  private static boolean hasClass(String storageClass, Kind.Stored stored) {
-    return storageClass.equals(Reencoding.ALL)
-        || stored
-            .accessHistory()
-            .map(usage -> usage.tier().equivalentClass())
-            .orElse(stored.storageClass())
-            .equals(storageClass);
-  }
-
-  private void reportFailure(Bucket bucket, TransitionWorker.Request request, String cause) {
-    failures.increment();
-    LOG.warn(
-        "s3://{}/{} version {} keeps its encoding: {}",
-        bucket.name(),
-        request.key(),
-        request.target().version().text(),
-        cause);
+    counts = counts.plus(batch.finish());
+    rewrittenBytes.increment((double) counts.rewrittenBytes());
+    failures.increment((double) counts.failed());
+    return reencoding.advancedTo(bucket.id(), walk.lastKey(), reencoding.counts().plus(counts));
   }
 
   @Override
@@ -288,7 +215,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     return List.of(loop);
   }
 
-  /** Stops after the current page. */
+  /** Stops after the current batch. */
   @Override
   public void close() {
     loop.close();

@@ -30,18 +30,21 @@ import ninebark.metadata.Command.LifecycleTarget;
 import ninebark.metadata.Command.NewLocation;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.StoredPart;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.lifecycle.ClassOrder;
+import ninebark.metadata.pack.VersionExtents;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Extent;
@@ -66,8 +69,8 @@ import ninebark.storagenode.WrongKeyException;
  * and virtual threads would keep requests waiting for the few carrier threads. Threads: safe.
  */
 public final class TransitionWorker {
-  /** The most extents that one command can replace: with stripes of 4 MiB, an object of 390 GiB. */
-  private static final int MAX_EXTENTS = 100_000;
+  /** The most extents that one command replaces. Larger objects are moved part by part. */
+  static final int MAX_EXTENTS = 20_000;
 
   private static final int PARTS_PER_LOOKUP = 200;
 
@@ -131,6 +134,11 @@ public final class TransitionWorker {
     return new TreeMap<>(kinds).toString();
   }
 
+  /** Starts a batch of a re-encoding. */
+  ReencodingBatch batch(Bucket bucket, Reencoding run) {
+    return new ReencodingBatch(index, stripes, kinds, map.get(), this, bucket, run);
+  }
+
   /** Returns the available storage classes in their order. */
   public ClassOrder classOrder() {
     return new ClassOrder(kinds.keySet());
@@ -170,9 +178,6 @@ public final class TransitionWorker {
 
     /** The data already has the requested encoding. */
     record Unchanged() implements Result {}
-
-    /** The version has more stripes than one command can replace, and stays unchanged. */
-    record TooLarge(int extentCount) implements Result {}
 
     /** The data could not be read, written or verified. The version stays unchanged. */
     record Failed(IOException cause) implements Result {}
@@ -277,22 +282,18 @@ public final class TransitionWorker {
           if (isStoredAsRequested(extents)) {
             yield keepData(new NewLocation.Unchanged());
           }
-          yield extents.size() > MAX_EXTENTS
-              ? new Result.TooLarge(extents.size())
-              : submit(
-                  new NewLocation.Stripes(
-                      extents.getFirst().stripe(),
-                      copy(extents, info.etag(), 0, recoveryRecord())));
+          yield submit(
+              new NewLocation.Stripes(
+                  extents.getFirst().stripe(), copy(extents, info.etag(), 0, recoveryRecord())));
         }
         case Content.Parts stored -> {
           var parts = parts(stored, info.length());
-          if (isStoredAsRequested(
-              parts.stream().flatMap(part -> extents(part).stream()).toList())) {
-            yield keepData(new NewLocation.Unchanged());
+          var extents = parts.stream().flatMap(part -> extents(part).stream()).toList();
+          if (extents.size() > MAX_EXTENTS) {
+            yield movePartByPart(stored);
           }
-          int count = parts.stream().mapToInt(part -> extents(part).size()).sum();
-          yield count > MAX_EXTENTS
-              ? new Result.TooLarge(count)
+          yield isStoredAsRequested(extents)
+              ? keepData(new NewLocation.Unchanged())
               : submit(copy(stored.contentId(), parts));
         }
       };
@@ -307,6 +308,44 @@ public final class TransitionWorker {
           map.get().groups(kind).stream().map(PlacementGroup::id).collect(Collectors.toSet());
       return extents.stream().allMatch(extent -> groups.contains(extent.group()))
           && stripes.matchCompression(extents, kind.compression());
+    }
+
+    /**
+     * Replaces the stripes of one part after the other, and changes the class at the end. A retry
+     * continues behind the parts that were moved. Copies that share the parts get the new stripes
+     * too.
+     */
+    private Result movePartByPart(Content.Parts content) throws IOException {
+      var version = new Query.VersionName(request.key(), request.target().version());
+      VersionExtents.forEach(
+          index,
+          bucket.id(),
+          List.of(version),
+          (_, partition, row) -> {
+            if (row.reference() instanceof ExtentReference.PartReference(long id, int number)
+                && id == content.contentId()
+                && !isStoredAsRequested(row.extents())) {
+              var part =
+                  index
+                      .query(new Query.ReadPart(content, number))
+                      .orElseThrow(
+                          () -> new IOException("the object was replaced while it was being read"));
+              var copy =
+                  copy(
+                      row.extents(),
+                      part.info().etag(),
+                      (long) number << PART_SHIFT,
+                      RecoveryRecord.NONE);
+              unreferenced.clear();
+              var move = new Command.ExtentMove(row.reference(), row.extents(), copy);
+              if (!(index.submit(new Command.MoveStripes(partition, List.of(move)))
+                  instanceof Reply.MoveStripes.Moved)) {
+                stripes.erase(copy);
+                throw new IOException("part " + number + " changed while it was being copied");
+              }
+            }
+          });
+      return submit(new NewLocation.Unchanged());
     }
 
     private Result keepData(NewLocation location) throws IOException {
@@ -441,7 +480,7 @@ public final class TransitionWorker {
 
     /** Decrypts the data and encrypts it again. */
     private void writeAgain(List<Extent> from, StripeWriter writer) throws IOException {
-      try (var reader = stripes.read(from, 0, length(from))) {
+      try (var reader = stripes.read(from, 0, Extent.length(from))) {
         for (var next = reader.next(); next.isPresent(); next = reader.next()) {
           try (var piece = next.get()) {
             throttle(piece.bytes().remaining());
@@ -469,7 +508,7 @@ public final class TransitionWorker {
 
     private void verify(List<Extent> copy, ETag md5) throws IOException {
       var digest = md5();
-      try (var reader = stripes.read(copy, 0, length(copy))) {
+      try (var reader = stripes.read(copy, 0, Extent.length(copy))) {
         for (var next = reader.next(); next.isPresent(); next = reader.next()) {
           try (var piece = next.get()) {
             digest.update(piece.bytes().duplicate());
@@ -483,10 +522,6 @@ public final class TransitionWorker {
     }
   }
 
-  private static long length(List<Extent> extents) {
-    return extents.stream().mapToLong(Extent::length).sum();
-  }
-
   private static MessageDigest md5() {
     try {
       return MessageDigest.getInstance("MD5");
@@ -496,7 +531,7 @@ public final class TransitionWorker {
   }
 
   /** Waits until the configured rate allows this many more bytes. */
-  private void throttle(long bytes) throws IOException {
+  public void throttle(long bytes) throws IOException {
     long rate = isBusy.getAsBoolean() ? busyBytesPerSecond : bytesPerSecond;
     long nanos = (long) (bytes * 1e9 / rate);
     long now = System.nanoTime();

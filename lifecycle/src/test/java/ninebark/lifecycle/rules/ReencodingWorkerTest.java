@@ -44,8 +44,8 @@ class ReencodingWorkerTest {
   private static final int COUNT = 30;
   private static final int LENGTH = 2_000;
 
-  /** All versions of one bucket and half of another. */
-  private static final long REWRITTEN = COUNT * 3L / 2;
+  /** Versions that have the right scheme are packed too. */
+  private static final long REWRITTEN = COUNT * 2L;
 
   private final MemoryIndex index = new MemoryIndex(() -> now());
   private final MemoryStripes stripes = new MemoryStripes(700);
@@ -102,6 +102,7 @@ class ReencodingWorkerTest {
 
   /** Creates a worker as after a restart: all progress is in the index. */
   private ReencodingWorker reencodings() {
+    List.of(NEW, COLD).forEach(stripes::addGroup);
     var transitions =
         new TransitionWorker(
             index,
@@ -111,7 +112,8 @@ class ReencodingWorkerTest {
             () -> ++serial,
             () -> false,
             config);
-    return new ReencodingWorker(index, transitions, () -> now, config, new SimpleMeterRegistry());
+    return new ReencodingWorker(
+        index, transitions, () -> {}, () -> now, config, new SimpleMeterRegistry());
   }
 
   private Reencoding status() throws IOException {
@@ -180,9 +182,13 @@ class ReencodingWorkerTest {
   @Test
   void a_version_that_cannot_be_written_is_counted_and_the_others_continue() throws Exception {
     index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
+    put("one", 2, "STANDARD", OLD);
+    reencodings().startClass("STANDARD");
+    runUntilDone();
     put("one", 1, "STANDARD", OLD);
-    put("one", 2, "STANDARD", NEW);
+    now = now.plusSeconds(1);
     stripes.degrades = true;
+
     reencodings().startClass("STANDARD");
     while (reencodings().runOnce()) {
       assertThat(status().counts().examined()).isLessThanOrEqualTo(2);
@@ -210,6 +216,10 @@ class ReencodingWorkerTest {
     assertThat(schemeOf(snapshots.value(), 1, "STANDARD")).isEqualTo(OLD);
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
-    assertThat(status("all").counts()).isEqualTo(new Reencoding.Counts(1, 0, 0, 0));
+    assertThat(status("all").counts()).isEqualTo(new Reencoding.Counts(1, 1, LENGTH, 0));
+
+    now = now.plus(Duration.ofDays(1));
+    runUntilDone();
+    assertThat(status("all").counts()).isEqualTo(Reencoding.Counts.ZERO);
   }
 }

@@ -254,4 +254,52 @@ class TransitionWorkerTest {
     assertThat(stripes.content(extents)).isEqualTo(parts.get(2));
     assertThat(stripes.owners.getLast()).isEqualTo(new StripeOwner(1, KEY.value(), 99, 3L << 40));
   }
+
+  @Test
+  void an_object_with_too_many_stripes_for_one_command_moves_part_by_part() throws Exception {
+    var upload = new UploadId("0".repeat(32));
+    index.submit(
+        new Command.CreateUpload(
+            bucket().id(),
+            KEY,
+            upload,
+            7,
+            "STANDARD",
+            new AccountId("a"),
+            List.of(),
+            Optional.empty()));
+    var bytes = bytes(5 << 20, 9);
+    var chosen = new ArrayList<Command.CompletedPart>();
+    for (int number = 1; number <= 3; number++) {
+      index.submit(
+          new Command.PutPart(
+              bucket().id(),
+              KEY,
+              upload,
+              number,
+              md5(bytes),
+              bytes.length,
+              List.of(),
+              new Content.Striped(write(bytes))));
+      chosen.add(new Command.CompletedPart(number, md5(bytes)));
+    }
+    index.submit(
+        new Command.CompleteUpload(
+            bucket().id(), KEY, upload, chosen, new ETag("whole-3"), List.of(), Precondition.NONE));
+    int count = stripes.count();
+    assertThat(count).isGreaterThan(TransitionWorker.MAX_EXTENTS);
+
+    var failing = before(() -> stripes.writeFailure = Optional.of(new IOException("disks fail")));
+    assertUnchanged(transition(failing), count + count / 3);
+    stripes.writeFailure = Optional.empty();
+    var _ = transition(index);
+
+    assertThat(find().info().storageClass()).isEqualTo("GLACIER_IR");
+    assertThat(stripes.count()).as("the first part is not copied again").isEqualTo(2 * count);
+    for (var part : index.query(new Query.ReadParts((Content.Parts) find().content(), 0, 9))) {
+      var extents = ((Content.Striped) part.content()).extents();
+      assertThat(extents).allMatch(extent -> extent.group().value() == COLD.k());
+      assertThat(stripes.content(extents)).isEqualTo(bytes);
+    }
+  }
 }

@@ -253,7 +253,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.SaveReencoding _,
           Command.SaveReport _,
           Command.RecordAccess _,
-          Command.MoveStripe _,
+          Command.MoveStripes _,
           Command.ForgetCompletedUploads _,
           Command.ForgetTombstones _,
           Command.TrimPartition _,

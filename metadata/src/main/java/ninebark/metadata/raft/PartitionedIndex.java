@@ -29,6 +29,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
+import ninebark.metadata.PackUse;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
@@ -42,6 +43,7 @@ import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.QueryScope;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.BackgroundLoop;
 import org.apache.ratis.protocol.RaftPeer;
 
@@ -168,7 +170,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
     return switch (command) {
       case Command.Keyspace<?> each -> partitionOf(RowKeys.object(each.bucket(), each.key()));
       case Command.Requested(var _, var _, var inner) -> partitionOf(inner);
-      case Command.MoveStripe move -> byNumber.getOrDefault(move.partition(), first);
+      case Command.MoveStripes move -> byNumber.getOrDefault(move.partition(), first);
       case Command.SaveReceived save -> byNumber.getOrDefault(save.partition(), first);
       case Command.Transferred(var _, var _, var inner) -> partitionOf(inner);
       case Command.SplitPartition split ->
@@ -1015,6 +1017,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.FindKnownStripes find -> union(askAll(find));
           case Query.ListTransfers list -> union(askAll(list));
           case Query.FindSharedStripes find -> union(askAll(find));
+          case Query.ListPacks list -> packs(list);
           case Query.ListReferences list -> references(list);
           case Query.ListTieredBuckets list -> tieredBuckets(list);
           case Query.FindFeeds find -> feeds(find);
@@ -1028,6 +1031,14 @@ public final class PartitionedIndex implements Index, AutoCloseable {
               Query.OfRange<?> _ ->
               throw new IllegalArgumentException(query + ": expected for all partitions");
         };
+  }
+
+  private List<PackUse> packs(Query.ListPacks list) throws IOException {
+    var packs = new TreeMap<StripeId, PackUse>();
+    for (var page : askAll(list)) {
+      page.forEach(use -> packs.merge(use.id(), use, PackUse::plus));
+    }
+    return packs.values().stream().limit(list.limit()).toList();
   }
 
   private List<ChangeFeed> feeds(Query.FindFeeds find) throws IOException {

@@ -86,7 +86,7 @@ final class ContentAssembler {
     }
     var ends = new ArrayList<Stripe>();
     for (var sameOffset : readable.values()) {
-      sameOffset.sort(Comparator.comparing(stripe -> stripe.extent().stripe()));
+      sameOffset.sort(Comparator.comparing(stripe -> stripe.uploadId()));
       for (var stripe : sameOffset.reversed()) {
         // After a retry there are two last stripes; the newer one was committed.
         if (!stripe.owner().recoveryRecord().isEmpty()
@@ -112,7 +112,7 @@ final class ContentAssembler {
    * part may be uploaded again with other bytes.
    */
   private static boolean isSameAttempt(ContentOwner contentOwner, Stripe one, Stripe other) {
-    return contentOwner.part == 0 || one.extent().stripe().hasSameWriter(other.extent().stripe());
+    return contentOwner.part == 0 || one.uploadId().hasSameWriter(other.uploadId());
   }
 
   /**
@@ -123,16 +123,14 @@ final class ContentAssembler {
     if (isSameAttempt(contentOwner, stripe, end)) {
       return 2;
     }
-    return stripe.extent().stripe().createdMillis() <= end.extent().stripe().createdMillis()
-        ? 1
-        : 0;
+    return stripe.uploadId().createdMillis() <= end.uploadId().createdMillis() ? 1 : 0;
   }
 
   private static void assemble(
       ContentOwner contentOwner, Stripe end, Map<Long, List<Stripe>> readable, Contents found) {
     var byLikelihood =
         Comparator.<Stripe>comparingInt(stripe -> likelihood(contentOwner, stripe, end))
-            .thenComparing(stripe -> stripe.extent().stripe());
+            .thenComparing(stripe -> stripe.uploadId());
     var extents = new ArrayList<Extent>();
     boolean isUncertain = false;
     long at = contentOwner.part << PART_SHIFT;
@@ -160,7 +158,7 @@ final class ContentAssembler {
             contentOwner.key,
             extents,
             end.owner().recoveryRecord(),
-            end.extent().stripe().createdMillis(),
+            end.uploadId().createdMillis(),
             isUncertain));
   }
 

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
@@ -417,18 +418,39 @@ public record IndexRecovery(
               .orElseThrow(() -> new IOException("the snapshot of the index has no cluster map"));
       var relocation = new StripeRelocation(index);
       var map = relocation.addGroups(snapshotMap, inventory.map(cluster, diskAccess.locations()));
-      long movedCount = relocation.relocateStripes(map, inventory.stripes());
+      var members = inventory.members(stripes, restored.oldest().minus(MAX_COMMIT_TIME));
+      var knownPacks =
+          findKnown(
+              index, members.stream().map(member -> member.extent().stripe()).distinct().toList());
+      long movedCount = relocation.relocateStripes(map, inventory.stripes(), members);
       if (movedCount > 0) {
         progress.report("found " + movedCount + " stripes that were moved after the snapshot");
       }
       long unreadableCount = countUnreadable(index, inventory);
-      var known = findKnown(index, inventory, restored.lastBucket);
+      var candidates = new ArrayList<>(inventory.stripes());
+      for (var member : relocation.unreferenced(map, members)) {
+        // An unreferenced member of a pack that the snapshot has was deleted before the snapshot.
+        if (member.owner().bucket() > restored.lastBucket
+            || !knownPacks.contains(member.extent().stripe())) {
+          candidates.add(member);
+        }
+      }
+      // A bucket that the root partition's snapshot lacks is recovered from all its stripes, also
+      // from those that newer snapshots have as garbage.
+      var known =
+          findKnown(
+              index,
+              candidates.stream()
+                  .filter(stripe -> stripe.owner().bucket() <= restored.lastBucket)
+                  .map(ShardInventory.Stripe::uploadId)
+                  .toList());
       var found =
           ContentAssembler.find(
-              inventory.stripes(),
+              candidates,
               stripe ->
                   stripe.owner().bucket() != SnapshotNames.OWNER_BUCKET
-                      && !known.contains(stripe.extent().stripe()));
+                      && !stripe.owner().isPack()
+                      && !known.contains(stripe.uploadId()));
       replayIdentityChanges(index, inventory, new SnapshotReader(stripes));
       var replay = CommandReplay.begin(index, map, stripes, clock::set);
       // Renames that were not finished keep their sources, which later writes may have replaced.
@@ -476,24 +498,12 @@ public record IndexRecovery(
 
   private record Replayed(long unreadableCount, CommandReplay replay) {}
 
-  /**
-   * Returns the stripes that need no replay. A bucket that the root partition's snapshot lacks is
-   * recovered from all its stripes, also from those that newer snapshots have as garbage.
-   */
-  private static Set<StripeId> findKnown(RaftIndex index, ShardInventory inventory, long lastBucket)
+  private static Set<StripeId> findKnown(RaftIndex index, List<StripeId> stripes)
       throws IOException {
     var known = new HashSet<StripeId>();
-    var page = new ArrayList<StripeId>();
-    for (var stripe : inventory.stripes()) {
-      if (stripe.owner().bucket() <= lastBucket) {
-        page.add(stripe.extent().stripe());
-      }
-      if (page.size() == PAGE_SIZE) {
-        known.addAll(index.query(new Query.FindKnownStripes(page)));
-        page.clear();
-      }
+    for (var page : stripes.stream().gather(Gatherers.windowFixed(PAGE_SIZE)).toList()) {
+      known.addAll(index.query(new Query.FindKnownStripes(page)));
     }
-    known.addAll(index.query(new Query.FindKnownStripes(page)));
     return known;
   }
 

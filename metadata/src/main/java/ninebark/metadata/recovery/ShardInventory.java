@@ -1,6 +1,7 @@
 package ninebark.metadata.recovery;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,6 +26,8 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.Stripes;
+import ninebark.storagenode.failure.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +53,11 @@ final class ShardInventory {
      */
     boolean canBeRead() {
       return shards.size() >= extent.storedDataShardCount();
+    }
+
+    /** Returns the id that tells when and by which writer the data was uploaded. */
+    StripeId uploadId() {
+      return extent.isPacked() ? extent.encryptionId() : extent.stripe();
     }
   }
 
@@ -121,15 +129,40 @@ final class ShardInventory {
       stripes.put(
           stripeKey,
           new Stripe(
-              label.extent(),
-              label.scheme(),
-              cipher.decrypt(label.owner()),
-              shards.get(stripeKey)));
+              label.extent(), label.scheme(), decrypt(label.owner()), shards.get(stripeKey)));
     } catch (IOException unreadable) {
       // Another shard of the stripe has the same header.
       unreadableHeaderCount++;
       LOG.debug("cannot read the header of shard {} on disk {}", key, disk.id(), unreadable);
     }
+  }
+
+  private StripeOwner decrypt(StripeOwner owner) throws IOException {
+    return owner.isPack() ? owner : cipher.decrypt(owner);
+  }
+
+  /** Reads the members of the readable packs that were written since a time. */
+  List<Stripe> members(Stripes store, Instant since) {
+    var members = new ArrayList<Stripe>();
+    for (var pack : stripes.values()) {
+      if (pack.owner.isPack()
+          && pack.canBeRead()
+          && !pack.extent.stripe().created().isBefore(since)) {
+        try {
+          for (var member : store.packs().members(pack.extent, (int) pack.owner.offset())) {
+            members.add(
+                new Stripe(member.extent(), pack.scheme, decrypt(member.owner()), pack.shards));
+          }
+        } catch (IOException unreadable) {
+          unreadableHeaderCount++;
+          LOG.warn(
+              "pack {}: cannot read its table: {}",
+              pack.extent.stripe(),
+              Failures.describe(unreadable));
+        }
+      }
+    }
+    return members;
   }
 
   long shardCount() {

@@ -3,12 +3,17 @@ package ninebark.metadata.recovery;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -20,6 +25,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.placement.ClusterMapChange;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +34,16 @@ import org.slf4j.LoggerFactory;
  * Updates an index that was restored from a snapshot: adds newer placement groups, and corrects
  * references to stripes that were moved since. Threads: one.
  */
-record StripeRelocation(Index index) {
+final class StripeRelocation {
   private static final Logger LOG = LoggerFactory.getLogger(StripeRelocation.class);
   private static final int PAGE_SIZE = 500;
+
+  private final Index index;
+  private final Set<StripeId> referencedMembers = new HashSet<>();
+
+  StripeRelocation(Index index) {
+    this.index = index;
+  }
 
   /**
    * Adds the groups that have shards on the disks and are missing in the snapshot.
@@ -75,40 +88,70 @@ record StripeRelocation(Index index) {
   }
 
   /**
-   * Corrects the references to moved stripes. A moved stripe keeps its serial.
+   * Corrects the references to moved stripes. A moved stripe keeps its serial, and a packed one the
+   * id of its encryption.
    *
    * @param map stripes outside of its groups are ignored
+   * @param members those of the packs that may be newer than the snapshot
    * @return the number of corrected references
    */
-  long relocateStripes(ClusterMap map, Collection<Stripe> found) throws IOException {
-    var groups = map.groups().stream().map(PlacementGroup::id).collect(Collectors.toSet());
-    Map<Long, Extent> newest = new HashMap<>();
-    for (var stripe : found) {
-      if (stripe.canBeRead() && groups.contains(stripe.extent().group())) {
-        newest.merge(
-            stripe.extent().stripe().serial(),
-            stripe.extent(),
-            (first, other) -> first.stripe().compareTo(other.stripe()) > 0 ? first : other);
-      }
-    }
+  long relocateStripes(ClusterMap map, Collection<Stripe> found, List<Stripe> members)
+      throws IOException {
+    var copies = newest(map, found, extent -> extent.stripe().serial());
+    var packed = newest(map, members, Extent::encryptionId);
     long count = 0;
     var from = Optional.of(ReferencePosition.START);
     do {
       var page = index.query(new Query.ListReferences(from.get(), PAGE_SIZE));
+      var moves = new ArrayList<Command.ExtentMove>();
       for (var referenced : page.references()) {
         for (var old : referenced.extents()) {
-          var moved = newest.get(old.stripe().serial());
-          if (moved != null
-              && moved.stripe().compareTo(old.stripe()) > 0
-              && index.submit(
-                      new Command.MoveStripe(0, referenced.reference(), old.stripe(), moved))
-                  instanceof Reply.MoveStripe.Moved) {
-            count++;
-          }
+          var member = Optional.ofNullable(packed.get(old.encryptionId()));
+          member.ifPresent(_ -> referencedMembers.add(old.encryptionId()));
+          member
+              .or(() -> Optional.ofNullable(copies.get(old.stripe().serial())))
+              .filter(moved -> moved.stripe().compareTo(old.stripe()) > 0)
+              .ifPresent(
+                  moved ->
+                      moves.add(
+                          new Command.ExtentMove(
+                              referenced.reference(), List.of(old), List.of(moved))));
+        }
+      }
+      // No garbage is collected meanwhile, so the members of a pack need not move together.
+      for (var some : moves.stream().gather(Gatherers.windowFixed(PAGE_SIZE)).toList()) {
+        if (index.submit(new Command.MoveStripes(0, some))
+            instanceof Reply.MoveStripes.Moved(var skipped)) {
+          count += some.size() - skipped.size();
         }
       }
       from = page.resumeFrom();
     } while (from.isPresent());
     return count;
+  }
+
+  /**
+   * Returns the newest place of each member that {@link #relocateStripes} has not met in the index.
+   */
+  List<Stripe> unreferenced(ClusterMap map, List<Stripe> members) {
+    var packed = newest(map, members, Extent::encryptionId);
+    return members.stream()
+        .filter(
+            member ->
+                !referencedMembers.contains(member.uploadId())
+                    && member.extent().equals(packed.get(member.uploadId())))
+        .toList();
+  }
+
+  private static <K> Map<K, Extent> newest(
+      ClusterMap map, Collection<Stripe> found, Function<Extent, K> key) {
+    return found.stream()
+        .filter(stripe -> stripe.canBeRead() && map.group(stripe.extent().group()).isPresent())
+        .map(Stripe::extent)
+        .collect(
+            Collectors.toMap(
+                key,
+                Function.identity(),
+                BinaryOperator.maxBy(Comparator.comparing(Extent::stripe))));
   }
 }

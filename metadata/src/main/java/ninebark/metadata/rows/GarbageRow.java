@@ -14,7 +14,10 @@ import ninebark.storagenode.Extent;
 public sealed interface GarbageRow {
   RecordRow<GarbageRow> FORMAT = RecordRow.of("garbage", 'G', GarbageRow.class);
 
-  record Extents(List<Extent> extents) implements GarbageRow {}
+  /**
+   * @param parts the content id of the parts that had these extents before a move
+   */
+  record Extents(List<Extent> extents, Optional<Long> parts) implements GarbageRow {}
 
   record Parts(long content) implements GarbageRow {}
 

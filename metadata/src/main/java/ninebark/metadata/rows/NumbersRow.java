@@ -28,7 +28,8 @@ import java.io.IOException;
  *   COMPLETED "t"               (none)
  *   CHANGES "f"                 newest change, newest removed one, newest one up to which the
  *                               rows are deleted
- *   STRIPES                     references, and bit 62 if another partition may have some too
+ *   STRIPES                     references (of a pack: their bytes), and bit 62 if another partition
+ *                               may have some too
  *   COUNTERS                    objects, bytes, noncurrent versions and markers, open uploads, bytes
  *                               of their parts | buckets | rows, bytes
  *   COUNTERS share              round, objects, bytes

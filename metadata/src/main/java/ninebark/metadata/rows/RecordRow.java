@@ -11,6 +11,7 @@ import ninebark.metadata.Report;
 import ninebark.metadata.Tombstone;
 import ninebark.metadata.Transfer;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
@@ -45,6 +46,9 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
   public static final RecordRow<Report> REPORT = of("report", 'Q', Report.class);
 
   public static final RecordRow<Tombstone> TOMBSTONE = of("tombstone", 'Z', Tombstone.class);
+
+  /** Any member of a pack; each describes the whole pack. */
+  public static final RecordRow<Extent> PACK = of("pack", 'k', Extent.class);
 
   /** The range of this partition. */
   public static final RecordRow<PartitionBounds> PARTITION =

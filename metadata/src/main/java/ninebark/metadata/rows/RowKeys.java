@@ -71,6 +71,7 @@ import ninebark.storagenode.StripeId;
  * COUNTERS   "b" bucket(8) | "o" owner | "g"
  *            "a" owner                                      what its buckets store, and its quota
  *            "d" bucket(8)                                  correction of "b", for the sum of partitions
+ *            "p" created-millis(8) serial(8)                a pack that STRIPES counts
  *            "qb" bucket | "qa" owner                       this partition's share of the quota
  *
  * escaped-key: 00 becomes 00 FF, other bytes are unchanged, and 00 01 ends it
@@ -541,6 +542,14 @@ public final class RowKeys {
 
   public static byte[] stripe(StripeId stripe) {
     return pair(stripe.createdMillis(), stripe.serial());
+  }
+
+  public static byte[] packs() {
+    return ascii("p");
+  }
+
+  public static byte[] pack(StripeId pack) {
+    return ByteBuffer.allocate(1 + StripeId.BYTES).put(packs()).put(stripe(pack)).array();
   }
 
   public static byte[] bucketCounter(BucketId bucket) {

@@ -10,6 +10,7 @@ import java.util.function.LongPredicate;
 import ninebark.metadata.Content;
 import ninebark.metadata.Garbage;
 import ninebark.metadata.GarbageId;
+import ninebark.metadata.PackUse;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.rows.DamagedRowException;
@@ -17,6 +18,7 @@ import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.GarbageRow;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.PartRow;
+import ninebark.metadata.rows.RecordRow;
 import ninebark.metadata.rows.Row;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
@@ -29,7 +31,8 @@ import ninebark.storagenode.StripeId;
  *
  * <p>Invariant: a stripe's count is the number of contents, parts, annotations and garbage rows
  * that reference it. A stripe is listed for erasure only while its garbage row is the last
- * reference.
+ * reference. A reference to a member of a pack counts as its stored length, so the count of a pack
+ * is its referenced bytes.
  */
 final class GarbageQueue {
   /** Maximum extents in one page of garbage, regardless of the requested number of rows. */
@@ -55,12 +58,38 @@ final class GarbageQueue {
 
   private static void count(Batch batch, Extent extent, int change) {
     var key = RowKeys.stripe(extent.stripe());
-    long count = references(batch.rows(), key) + change;
+    long before = references(batch.rows(), key);
+    long count = before + change * weight(extent);
     if ((count & ~CROSS_PARTITION) > 0) {
       batch.rows().put(Family.STRIPES, key, NumbersRow.encode(key, count));
+      if (before == 0 && extent.isPacked()) {
+        var pack = RowKeys.pack(extent.stripe());
+        batch.rows().put(Family.COUNTERS, pack, RecordRow.PACK.encode(pack, extent));
+      }
     } else {
       batch.rows().delete(Family.STRIPES, key);
+      if (extent.isPacked()) {
+        batch.rows().delete(Family.COUNTERS, RowKeys.pack(extent.stripe()));
+      }
     }
+  }
+
+  private static long weight(Extent extent) {
+    return extent.isPacked() ? extent.storedLength() : 1;
+  }
+
+  static List<PackUse> packs(Rows rows, Optional<StripeId> after, int limit) {
+    var from = after.map(RowKeys::pack).map(RowKeys::justAfter).orElse(RowKeys.packs());
+    var packs = new ArrayList<PackUse>();
+    for (var row : rows.first(limit, Family.COUNTERS, from, RowKeys.after(RowKeys.packs()))) {
+      var member = RecordRow.PACK.decode(row.key(), row.value());
+      packs.add(
+          new PackUse(
+              member.wholeStripe(),
+              member.inPack().orElseThrow().memberBytes(),
+              references(rows, RowKeys.stripe(member.stripe())) & ~CROSS_PARTITION));
+    }
+    return packs;
   }
 
   /** Removes references that another partition keeps. */
@@ -122,13 +151,18 @@ final class GarbageQueue {
   static void discard(Batch batch, Content content) {
     switch (content) {
       case Content.Inline inline -> {}
-      case Content.Striped(var extents) -> {
-        if (!extents.isEmpty()) {
-          put(batch, batch.nextGarbage(1), new GarbageRow.Extents(extents));
-          countGarbage(batch, 1, bytes(extents));
-        }
-      }
+      case Content.Striped(var extents) -> discard(batch, extents, Optional.empty());
       case Content.Parts parts -> discardParts(batch, parts.contentId());
+    }
+  }
+
+  /**
+   * @param parts the content id of the parts that had these extents
+   */
+  static void discard(Batch batch, List<Extent> extents, Optional<Long> parts) {
+    if (!extents.isEmpty()) {
+      put(batch, batch.nextGarbage(1), new GarbageRow.Extents(extents, parts));
+      countGarbage(batch, 1, Extent.length(extents));
     }
   }
 
@@ -159,10 +193,6 @@ final class GarbageQueue {
         .rows()
         .all(Family.PARTS, RowKeys.partsAll(content))
         .forEach(row -> batch.rows().delete(Family.PARTS, row.key()));
-  }
-
-  private static long bytes(List<Extent> extents) {
-    return extents.stream().mapToLong(Extent::length).sum();
   }
 
   private static void countGarbage(Batch batch, long rows, long bytes) {
@@ -203,11 +233,11 @@ final class GarbageQueue {
     var row = found.get();
     long partNumber = id.serial() - RowKeys.garbageOf(row.key()).serial();
     switch (GarbageRow.decode(row.key(), row.value())) {
-      case GarbageRow.Extents(var extents) -> {
+      case GarbageRow.Extents(var extents, _) -> {
         if (partNumber == 0) {
           batch.rows().delete(Family.GARBAGE, row.key());
           extents.forEach(extent -> count(batch, extent, -1));
-          countGarbage(batch, -1, -bytes(extents));
+          countGarbage(batch, -1, -Extent.length(extents));
         }
       }
       case GarbageRow.Renamed _ -> {
@@ -297,15 +327,15 @@ final class GarbageQueue {
 
   private static List<Garbage> list(Rows rows, byte[] from, long beforeMillis, int limit) {
     var found = new ArrayList<Garbage>();
-    var occurrences = new HashMap<StripeId, Integer>();
+    var occurrences = new HashMap<StripeId, Long>();
     int extents = 0;
     try (var queue = rows.scan(Family.GARBAGE, from, RowKeys.garbageSince(beforeMillis))) {
       for (; queue.isValid() && found.size() < limit && extents < MAX_EXTENTS; queue.next()) {
         var row = queue.row();
         var id = RowKeys.garbageOf(row.key());
         switch (GarbageRow.decode(row.key(), row.value())) {
-          case GarbageRow.Extents(var list) -> {
-            found.add(new Garbage(id, Optional.empty(), erasable(rows, list, occurrences)));
+          case GarbageRow.Extents(var list, var parts) -> {
+            found.add(entry(rows, id, parts, list, occurrences));
             extents += list.size();
           }
           case GarbageRow.Renamed _ -> found.add(new Garbage(id, Optional.empty(), List.of()));
@@ -317,10 +347,12 @@ final class GarbageQueue {
                 var list = extentsOf(PartRow.decode(part.key(), part.value()).content());
                 int number = RowKeys.partNumberOf(part.key());
                 found.add(
-                    new Garbage(
+                    entry(
+                        rows,
                         new GarbageId(id.sinceMillis(), id.serial() + number),
                         Optional.of(content),
-                        erasable(rows, list, occurrences)));
+                        list,
+                        occurrences));
                 extents += list.size();
               }
             }
@@ -345,17 +377,27 @@ final class GarbageQueue {
   }
 
   /**
-   * Returns the extents whose only references are this row and earlier rows of the same page. Those
+   * Lists the stripes whose only references are this row and earlier rows of the same page. Those
    * rows are removed together, so the last of them may list the stripe.
    */
-  private static List<Extent> erasable(
-      Rows rows, List<Extent> extents, Map<StripeId, Integer> occurrences) {
-    return extents.stream()
-        .filter(
-            extent ->
-                occurrences.merge(extent.stripe(), 1, Integer::sum)
-                    == references(rows, RowKeys.stripe(extent.stripe())))
-        .toList();
+  private static Garbage entry(
+      Rows rows,
+      GarbageId id,
+      Optional<Long> parts,
+      List<Extent> extents,
+      Map<StripeId, Long> occurrences) {
+    var erasable = new ArrayList<Extent>();
+    var sharedPacks = new ArrayList<Extent>();
+    for (var extent : extents) {
+      long seen = occurrences.merge(extent.stripe(), weight(extent), Long::sum);
+      long count = references(rows, RowKeys.stripe(extent.stripe()));
+      if (count == seen) {
+        erasable.add(extent.wholeStripe());
+      } else if (count == (seen | CROSS_PARTITION) && extent.isPacked()) {
+        sharedPacks.add(extent.wholeStripe());
+      }
+    }
+    return new Garbage(id, parts, erasable, sharedPacks);
   }
 
   /**

@@ -171,9 +171,9 @@ public final class PartitionMerge {
 
   private void takeGarbage(Row row) {
     switch (GarbageRow.decode(row.key(), row.value())) {
-      case GarbageRow.Extents(var extents) -> {
+      case GarbageRow.Extents(var extents, var parts) -> {
         GarbageQueue.reference(batch, extents);
-        GarbageQueue.discard(batch, new Content.Striped(extents));
+        GarbageQueue.discard(batch, extents, parts);
       }
       case GarbageRow.Parts(long content) -> {
         // What was garbage before the split is also in the queue here.

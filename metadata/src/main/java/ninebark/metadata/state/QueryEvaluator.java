@@ -111,6 +111,13 @@ public record QueryEvaluator(Rows rows) {
           new VersionWalk(rows, bucket, prefix, delimiter).page(after, limit);
       case Query.ListVersionStates(var bucket, var after, int limit) ->
           new VersionWalk(rows, bucket, "", "").states(after, limit);
+      case Query.ReadReferences read ->
+          new VersionReferenceWalk(rows)
+              .page(
+                  read,
+                  each ->
+                      lookup(read.bucket(), each.key(), new VersionSelector.Exactly(each.id()))
+                          .hit());
       case Query.ListTombstones list -> Tombstones.page(rows, list);
       case Query.ListChangedObjects list -> new ChangedObjectWalk(rows, list).page();
       case Query.ListLifecycleCandidates(var bucket, var prefix, var after, int limit) ->
@@ -170,6 +177,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.ListGarbage(var after, long beforeMillis, int limit) ->
           GarbageQueue.list(rows, after, beforeMillis, limit);
       case Query.CountGarbage count -> GarbageQueue.count(rows);
+      case Query.ListPacks(var after, int limit) -> GarbageQueue.packs(rows, after, limit);
       case Query.FindKnownStripes(var stripes) -> knownStripes(stripes);
       case Query.FindSharedStripes(var stripes) ->
           stripes.stream().filter(stripe -> GarbageQueue.isShared(rows, stripe)).toList();

@@ -36,6 +36,7 @@ public sealed interface QueryScope {
       case Query.HeadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadObject(var bucket, var key, var _) -> at(bucket, key);
       case Query.ReadVersions(var bucket, var versions) -> at(bucket, versions.getFirst().key());
+      case Query.ReadReferences read -> at(read.bucket(), read.versions().getFirst().key());
       case Query.ReadAnnotation(var bucket, var key, var _, var _) -> at(bucket, key);
       case Query.ListAnnotations list -> at(list.bucket(), list.key());
       case Query.FindUpload(var bucket, var key, var _) -> at(bucket, key);

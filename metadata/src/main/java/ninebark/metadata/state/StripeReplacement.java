@@ -1,6 +1,8 @@
 package ninebark.metadata.state;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,8 +19,8 @@ import ninebark.metadata.state.GarbageQueue.PartsHead;
 import ninebark.storagenode.Extent;
 
 /**
- * Replaces one stripe by another with the same bytes, in the one row that references it. Versions,
- * their times and their locks stay as they are, so no client sees a change. Threads: one.
+ * Replaces extents by others with the same data, in the rows that reference them. Versions, their
+ * times and their locks stay as they are, so no client sees a change. Threads: one.
  */
 final class StripeReplacement {
   private StripeReplacement() {}
@@ -30,42 +32,65 @@ final class StripeReplacement {
    */
   private record Location(Content content, Consumer<Content> replace) {}
 
-  static Reply.MoveStripe evaluate(Batch batch, Command.MoveStripe move) {
-    if (KeyspaceState.isBelowGcWatermark(batch, List.of(move.newExtent()))) {
-      return new Reply.MoveStripe.BelowGcWatermark();
+  static Reply.MoveStripes evaluate(Batch batch, Command.MoveStripes command) {
+    var moves = command.moves();
+    if (moves.stream().anyMatch(move -> KeyspaceState.isBelowGcWatermark(batch, move.to()))) {
+      return new Reply.MoveStripes.BelowGcWatermark();
     }
-    var location = find(batch.rows(), move.reference());
-    if (location.isEmpty()
-        || !(location.get().content() instanceof Content.Striped(var extents))
-        || GarbageQueue.isShared(batch.rows(), move.oldStripe())
-        || isNeededElsewhere(batch, move.reference())) {
-      return new Reply.MoveStripe.ReferenceChanged();
+    // Until then, a row may belong to the other partition of a split.
+    if (!PartitionTrim.isDone(batch.rows())) {
+      return new Reply.MoveStripes.ReferenceChanged();
     }
-    for (int i = 0; i < extents.size(); i++) {
-      var previous = extents.get(i);
-      if (previous.stripe().equals(move.oldStripe()) && hasSameLength(previous, move.newExtent())) {
-        var after = new ArrayList<>(extents);
-        after.set(i, move.newExtent());
-        GarbageQueue.reference(batch, List.of(move.newExtent()));
-        GarbageQueue.discard(batch, new Content.Striped(List.of(previous)));
-        location.get().replace().accept(new Content.Striped(after));
-        return new Reply.MoveStripe.Moved();
+    // A rename to another partition may read a row before or after this command.
+    boolean isRenaming = !Transfers.begunBefore(batch.rows(), Long.MAX_VALUE).isEmpty();
+    var skipped = new ArrayList<Integer>();
+    var garbage = new LinkedHashMap<Optional<Long>, List<Extent>>();
+    for (int i = 0; i < moves.size(); i++) {
+      var move = moves.get(i);
+      if (!replace(batch, move)) {
+        skipped.add(i);
+        continue;
       }
+      var parts = partsOf(move.reference());
+      if (parts.filter(content -> isNeededElsewhere(batch, content)).isPresent()) {
+        GarbageQueue.keepElsewhere(batch, move.from());
+      }
+      if (isRenaming) {
+        GarbageQueue.keepElsewhere(batch, move.to());
+      }
+      garbage.computeIfAbsent(parts, _ -> new ArrayList<>()).addAll(move.from());
     }
-    return new Reply.MoveStripe.ReferenceChanged();
+    garbage.forEach((parts, extents) -> GarbageQueue.discard(batch, extents, parts));
+    return garbage.isEmpty()
+        ? new Reply.MoveStripes.ReferenceChanged()
+        : new Reply.MoveStripes.Moved(skipped);
+  }
+
+  /** Returns false if the row does not have the old extents. */
+  private static boolean replace(Batch batch, Command.ExtentMove move) {
+    var location = find(batch.rows(), move.reference());
+    var extents = location.map(found -> GarbageQueue.extentsOf(found.content())).orElse(List.of());
+    int at = Collections.indexOfSubList(extents, move.from());
+    if (at < 0 || move.from().isEmpty() || Extent.length(move.from()) != Extent.length(move.to())) {
+      return false;
+    }
+    var after = new ArrayList<>(extents);
+    after.subList(at, at + move.from().size()).clear();
+    after.addAll(at, move.to());
+    GarbageQueue.reference(batch, move.to());
+    location.orElseThrow().replace().accept(new Content.Striped(after));
+    return true;
+  }
+
+  private static Optional<Long> partsOf(ExtentReference reference) {
+    return reference instanceof ExtentReference.PartReference(long content, int _)
+        ? Optional.of(content)
+        : Optional.empty();
   }
 
   /** Returns true if objects of another partition may have the same parts. */
-  private static boolean isNeededElsewhere(Batch batch, ExtentReference reference) {
-    return reference instanceof ExtentReference.PartReference(long content, int _)
-        && PartsHead.read(batch.rows(), content)
-            .filter(head -> head.owner() != PartsHead.Owner.THIS)
-            .isPresent();
-  }
-
-  private static boolean hasSameLength(Extent previous, Extent next) {
-    return previous.length() == next.length()
-        && previous.compressedLength().equals(next.compressedLength());
+  private static boolean isNeededElsewhere(Batch batch, long content) {
+    return PartsHead.read(batch.rows(), content).orElseThrow().owner() != PartsHead.Owner.THIS;
   }
 
   private static Optional<Location> find(Draft rows, ExtentReference reference) {
@@ -84,7 +109,7 @@ final class StripeReplacement {
       case ExtentReference.PartReference(long content, int number) -> {
         var key = RowKeys.part(content, number);
         var ofThis =
-            PartsHead.read(rows, content).filter(head -> head.owner() == PartsHead.Owner.THIS);
+            PartsHead.read(rows, content).filter(head -> head.owner() != PartsHead.Owner.OTHER);
         yield ofThis
             .flatMap(_ -> rows.get(Family.PARTS, key))
             .map(value -> PartRow.decode(key, value))

@@ -138,7 +138,7 @@ final class Transitions {
     if (!(previous instanceof Content.Striped(var extents))
         || extents.isEmpty()
         || !extents.getFirst().stripe().equals(stripes.oldFirstStripe())
-        || bytes(extents) != bytes(stripes.extents())) {
+        || Extent.length(extents) != Extent.length(stripes.extents())) {
       return Optional.empty();
     }
     GarbageQueue.reference(batch, stripes.extents());
@@ -171,7 +171,7 @@ final class Transitions {
       var part = PartRow.decode(row.key(), row.value());
       int number = RowKeys.partNumberOf(row.key());
       if (part.content() instanceof Content.Striped
-          && bytes(written.getOrDefault(number, List.of())) != part.length()) {
+          && Extent.length(written.getOrDefault(number, List.of())) != part.length()) {
         return Optional.empty();
       }
     }
@@ -192,9 +192,5 @@ final class Transitions {
     }
     new PartsHead(parts.size(), offset, 0).write(rows, content);
     return Optional.of(new ObjectRow.Place.Parts(content, parts.size()));
-  }
-
-  private static long bytes(List<Extent> extents) {
-    return extents.stream().mapToLong(Extent::length).sum();
   }
 }

@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -52,6 +53,7 @@ import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.fixture.RecordSamples;
+import ninebark.metadata.pack.Packer;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.state.ChangedObjectsTest;
 import ninebark.metadata.state.Draft;
@@ -818,7 +820,13 @@ class PartitionedIndexTest {
       if (found.isPresent()) {
         assertThat(found.get().info().partCount()).isEqualTo(expected.get().info().partCount());
         var extents = extents(split, found.get().content());
-        assertThat(extents).isEqualTo(extents(model, expected.get().content()));
+        // Only the split index has packs. The id of the encryption identifies the bytes.
+        assertThat(extents)
+            .map(Extent::encryptionId)
+            .isEqualTo(
+                extents(model, expected.get().content()).stream()
+                    .map(Extent::encryptionId)
+                    .toList());
         assertThat(extents).noneMatch(extent -> erased.contains(extent.stripe()));
       }
     }
@@ -837,36 +845,40 @@ class PartitionedIndexTest {
       };
     }
 
-    /** Moves a stripe, as rebalancing does, unless it may be shared. */
+    /** Moves one stripe as rebalancing does, or several extents of one partition into a pack. */
     private void moveStripe() throws IOException {
-      var moves = new ArrayList<Command.MoveStripe>();
+      var all = new ArrayList<Packer.Source>();
       for (var from = Optional.of(ReferencePosition.START); from.isPresent(); ) {
         var page = split.query(new Query.ListReferences(from.get(), 1 + random.nextInt(9)));
         for (var each : page.references()) {
           for (var extent : each.extents()) {
-            var moved = new Extent(new StripeId(5, ++serial), new GroupId(1), 100, 64);
-            moves.add(
-                new Command.MoveStripe(
-                    from.get().partition(), each.reference(), extent.stripe(), moved));
+            all.add(new Packer.Source(from.get().partition(), each.reference(), extent));
           }
         }
         from = page.resumeFrom();
       }
-      if (moves.isEmpty()) {
+      if (all.isEmpty()) {
         return;
       }
-      var move = moves.get(random.nextInt(moves.size()));
-      if (split.submit(move) instanceof Reply.MoveStripe.Moved) {
-        for (var each :
-            model.query(new Query.ListReferences(ReferencePosition.START, 100_000)).references()) {
-          if (each.extents().stream().anyMatch(was -> was.stripe().equals(move.oldStripe()))) {
-            var same =
-                new Command.MoveStripe(0, each.reference(), move.oldStripe(), move.newExtent());
-            assertThat(model.submit(same)).isInstanceOf(Reply.MoveStripe.Moved.class);
-            return;
-          }
-        }
+      Collections.shuffle(all, random);
+      long partition = all.getFirst().partition();
+      var chosen =
+          all.stream()
+              .filter(each -> each.partition() == partition)
+              .limit(1 + random.nextInt(8))
+              .toList();
+      var pack = new Extent(new StripeId(5, ++serial), new GroupId(1), 2_000, 640);
+      var moves = new ArrayList<Command.ExtentMove>();
+      for (var each : chosen) {
+        var from = each.extent();
+        var to =
+            chosen.size() == 1 && !from.isPacked()
+                ? from.withStripe(pack.group(), pack.stripe())
+                : from.packedInto(
+                    pack, moves.size() * from.storedLength(), chosen.size() * from.storedLength());
+        moves.add(new Command.ExtentMove(each.reference(), List.of(from), List.of(to)));
       }
+      var _ = split.submit(new Command.MoveStripes(partition, moves));
     }
 
     /** Splits, trims or collects garbage. */
@@ -975,6 +987,7 @@ class PartitionedIndexTest {
         assertThat(partition.index.query(new Query.ReadGcWatermark())).isEqualTo(4);
         assertThat(left(partition.rows)).isEmpty();
       }
+      assertThat(split.query(new Query.ListPacks(Optional.empty(), 1))).isEmpty();
     }
 
     /** Returns the number of rows of each kind that belong to objects. */

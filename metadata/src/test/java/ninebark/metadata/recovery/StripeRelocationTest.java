@@ -97,7 +97,9 @@ class StripeRelocationTest {
     var older = WAS.withStripe(new GroupId(1), new StripeId(40, 77));
     long count =
         whereabouts.relocateStripes(
-            map, List.of(stripe(older, 0, 1, 2, 3), stripe(now, 0, 2), stripe(STAYS, 0, 1, 2, 3)));
+            map,
+            List.of(stripe(older, 0, 1, 2, 3), stripe(now, 0, 2), stripe(STAYS, 0, 1, 2, 3)),
+            List.of());
     assertThat(count).isOne();
     assertThat(content()).isEqualTo(new Content.Striped(List.of(now, STAYS)));
   }
@@ -107,7 +109,8 @@ class StripeRelocationTest {
     restore();
     var tooFew = stripe(WAS.withStripe(new GroupId(0), new StripeId(50, 77)), 0);
     var elsewhere = stripe(WAS.withStripe(new GroupId(9), new StripeId(51, 77)), 0, 1, 2, 3);
-    assertThat(whereabouts.relocateStripes(map(1, 4), List.of(tooFew, elsewhere))).isZero();
+    assertThat(whereabouts.relocateStripes(map(1, 4), List.of(tooFew, elsewhere), List.of()))
+        .isZero();
     assertThat(content()).isEqualTo(new Content.Striped(List.of(WAS, STAYS)));
   }
 }

@@ -267,8 +267,8 @@ class IndexSnapshotsTest {
             .orElseThrow()
             .reference();
     var after = stripes.add(TABLE);
-    assertThat(index.submit(new Command.MoveStripe(0, reference, before.stripe(), after)))
-        .isEqualTo(new Reply.MoveStripe.Moved());
+    assertThat(index.submit(new Command.MoveStripes(0, reference, before, after)))
+        .isEqualTo(new Reply.MoveStripes.Moved(List.of()));
     stripes.erase(List.of(before));
 
     var snapshot = snapshots.take();

@@ -78,8 +78,8 @@ class StripeReplacementTest {
     return index.query(new Query.ListReferences(ReferencePosition.START, 100)).references();
   }
 
-  private Reply.MoveStripe move(ExtentReference reference, Extent oldStripe, Extent now) {
-    return index.submit(new Command.MoveStripe(0, reference, oldStripe.stripe(), now));
+  private Reply.MoveStripes move(ExtentReference reference, Extent oldStripe, Extent now) {
+    return index.submit(new Command.MoveStripes(0, reference, oldStripe, now));
   }
 
   private List<Extent> garbage() {
@@ -93,7 +93,7 @@ class StripeReplacementTest {
     put(FIRST, SECOND);
     var before = find(KEY).info();
     assertThat(move(references().getFirst().reference(), FIRST, ELSEWHERE))
-        .isEqualTo(new Reply.MoveStripe.Moved());
+        .isEqualTo(new Reply.MoveStripes.Moved(List.of()));
     assertThat(find(KEY).content()).isEqualTo(new Content.Striped(List.of(ELSEWHERE, SECOND)));
     assertThat(find(KEY).info()).isEqualTo(before);
     assertThat(garbage()).containsExactly(FIRST);
@@ -121,7 +121,7 @@ class StripeReplacementTest {
             List.of(),
             new Content.Striped(List.of(FIRST))));
     assertThat(move(new ExtentReference.PartReference(7, 1), FIRST, ELSEWHERE))
-        .isEqualTo(new Reply.MoveStripe.Moved());
+        .isEqualTo(new Reply.MoveStripes.Moved(List.of()));
     assertThat(references())
         .contains(
             new ExtentReference.ReferencedExtents(
@@ -134,9 +134,9 @@ class StripeReplacementTest {
     put(FIRST);
     var reference = references().getFirst().reference();
     assertThat(move(reference, SECOND, ELSEWHERE))
-        .isEqualTo(new Reply.MoveStripe.ReferenceChanged());
+        .isEqualTo(new Reply.MoveStripes.ReferenceChanged());
     assertThat(move(reference, FIRST, extent(9, 2, 99)))
-        .isEqualTo(new Reply.MoveStripe.ReferenceChanged());
+        .isEqualTo(new Reply.MoveStripes.ReferenceChanged());
     var info = find(KEY).info();
     var copied =
         index.submit(
@@ -157,7 +157,7 @@ class StripeReplacementTest {
     index.submit(new Command.DeleteObject(bucket().id(), new ObjectKey("copy"), Precondition.NONE));
     index.submit(new Command.DeleteObject(bucket().id(), KEY, Precondition.NONE));
     assertThat(move(reference, FIRST, ELSEWHERE))
-        .isEqualTo(new Reply.MoveStripe.ReferenceChanged());
+        .isEqualTo(new Reply.MoveStripes.ReferenceChanged());
   }
 
   @Test
@@ -165,7 +165,7 @@ class StripeReplacementTest {
     put(FIRST);
     index.submit(new Command.RaiseGcWatermark(950_000));
     assertThat(move(references().getFirst().reference(), FIRST, ELSEWHERE))
-        .isEqualTo(new Reply.MoveStripe.BelowGcWatermark());
+        .isEqualTo(new Reply.MoveStripes.BelowGcWatermark());
     assertThat(find(KEY).content()).isEqualTo(new Content.Striped(List.of(FIRST)));
   }
 }

@@ -10,5 +10,10 @@ import ninebark.storagenode.StripeOwner;
  *
  * @param owner the object that the stripe was written for, with an encrypted key, if a shard is
  *     left with its label; the object may have been renamed or copied since
+ * @param object the URL of an object that references it, for a member of a pack
  */
-public record LostStripe(Extent extent, ExtentReference reference, Optional<StripeOwner> owner) {}
+public record LostStripe(
+    Extent extent,
+    ExtentReference reference,
+    Optional<StripeOwner> owner,
+    Optional<String> object) {}

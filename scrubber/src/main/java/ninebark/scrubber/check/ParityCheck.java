@@ -27,6 +27,7 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.repair.StripeShards;
 import ninebark.scrubber.scrub.ScrubControl;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -141,20 +142,38 @@ final class ParityCheck implements Worker.Owner, AutoCloseable {
     var page = index.query(new Query.ListReferences(from.orElse(ReferencePosition.START), PAGE));
     for (var reference : page.references()) {
       for (var extent : reference.extents()) {
-        var id = extent.stripe();
-        if (id.createdMillis() >= last.until().toEpochMilli()
-            || Math.floorMod(id.serial(), PARTS) == last.part()) {
-          waitForTurn();
-          compare(new StripeKey(extent.group(), id));
+        if (!extent.isPacked()) {
+          compareIfDue(extent);
         }
       }
     }
     from = page.resumeFrom();
     if (from.isEmpty()) {
+      comparePacks();
       last = new JournalRecord.ParityChecked((last.part() + 1) % PARTS, began);
       journal.append(List.of(last));
     }
     return from.isPresent();
+  }
+
+  /** Compares each pack once, and not once for each of its members. */
+  private void comparePacks() throws IOException, InterruptedException {
+    var page = index.query(new Query.ListPacks(Optional.empty(), PAGE));
+    while (!page.isEmpty()) {
+      for (var use : page) {
+        compareIfDue(use.pack());
+      }
+      page = index.query(new Query.ListPacks(Optional.of(page.getLast().id()), PAGE));
+    }
+  }
+
+  private void compareIfDue(Extent stripe) throws InterruptedException {
+    var id = stripe.stripe();
+    if (id.createdMillis() >= last.until().toEpochMilli()
+        || Math.floorMod(id.serial(), PARTS) == last.part()) {
+      waitForTurn();
+      compare(new StripeKey(stripe.group(), id));
+    }
   }
 
   private void waitForTurn() throws InterruptedException {

@@ -3,14 +3,18 @@ package ninebark.scrubber.check;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import ninebark.erasure.ShardSet;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.pack.VersionExtents;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.CheckTally.Count;
 import ninebark.scrubber.journal.StripeKey;
@@ -19,6 +23,7 @@ import ninebark.scrubber.repair.RepairRequests;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.stripe.StoredSize;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +73,7 @@ record ReferencedStripeCheck(
       throws IOException {
     var groups = lookup.groups();
     var suspects = new ArrayList<Suspect>();
-    var stripes = new TreeMap<StripeKey, Suspect>();
+    var stripes = new TreeMap<StripeKey, List<Suspect>>();
     for (var reference : references) {
       for (var extent : reference.extents()) {
         var stripe = new Suspect(reference.reference(), extent);
@@ -78,21 +83,21 @@ record ReferencedStripeCheck(
           continue;
         }
         tally.add(Count.REFERENCED_STRIPES, 1).add(Count.REFERENCED_BYTES, extent.length());
-        tally.add(
-            Count.EXPECTED_BYTES, (long) expected(group, extent).size() * extent.shardBytes());
+        tally.add(Count.EXPECTED_BYTES, StoredSize.of(group.scheme(), extent).bytes());
         if (extent.stripe().createdMillis() < createdBeforeMillis) {
-          stripes.put(stripe.stripe(), stripe);
+          stripes.computeIfAbsent(stripe.stripe(), _ -> new ArrayList<>()).add(stripe);
         }
       }
     }
     Optional<GroupWalk> walk = Optional.empty();
-    for (var stripe : stripes.values()) {
+    for (var members : stripes.values()) {
+      var stripe = members.getFirst();
       var group = groups.get(stripe.extent.group());
       var current =
           walk.filter(one -> one.group().equals(group)).orElseGet(() -> lookup.walk(group));
       walk = Optional.of(current);
       if (!check(stripe, current, tally)) {
-        suspects.add(stripe);
+        suspects.addAll(members);
       }
     }
     return suspects;
@@ -159,10 +164,52 @@ record ReferencedStripeCheck(
       var shards = group.map(known -> shards(stripe, lookup.walk(known)));
       if (shards.filter(found -> found.areEnoughFor(stripe.extent)).isEmpty()) {
         var owner = shards.flatMap(found -> owner(group.get(), stripe, found.held));
-        lost.add(new LostStripe(stripe.extent, stripe.reference, owner));
+        lost.add(
+            new LostStripe(
+                stripe.extent,
+                stripe.reference,
+                owner.filter(found -> !found.isPack()),
+                Optional.empty()));
       }
     }
-    return lost;
+    return named(lost);
+  }
+
+  /**
+   * Adds the names of packed objects from the index, because a pack's table may be lost with it.
+   */
+  private List<LostStripe> named(List<LostStripe> lost) throws IOException {
+    var members =
+        lost.stream().map(LostStripe::extent).filter(Extent::isPacked).collect(Collectors.toSet());
+    if (members.isEmpty()) {
+      return lost;
+    }
+    var names = new HashMap<Extent, String>();
+    for (var bucket : index.query(new Query.ListAllBuckets(new BucketId(0), Integer.MAX_VALUE))) {
+      VersionExtents.forEach(
+          index,
+          bucket.id(),
+          (version, _, row) -> {
+            var own = row.extents().stream().filter(members::contains).toList();
+            if (!own.isEmpty()) {
+              var name = "s3://" + bucket.name().value() + "/" + version.key().value();
+              own.forEach(member -> names.put(member, name));
+              LOG.error(
+                  "LOST: {} version {} is in a pack that has too few shards",
+                  name,
+                  version.id().text());
+            }
+          });
+    }
+    return lost.stream()
+        .map(
+            each ->
+                new LostStripe(
+                    each.extent(),
+                    each.reference(),
+                    each.owner(),
+                    Optional.ofNullable(names.get(each.extent()))))
+        .toList();
   }
 
   /** Returns the object that any remaining shard names. */

@@ -3,6 +3,7 @@ package ninebark.scrubber.rebalance;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -20,9 +22,11 @@ import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
+import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.Reply;
+import ninebark.metadata.pack.PackRewrite;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.ParallelTasks;
 import ninebark.scrubber.throttle.BackgroundThrottle;
@@ -32,12 +36,14 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.placement.Relocation;
@@ -54,7 +60,7 @@ import org.slf4j.LoggerFactory;
  * replaces the old stripe, which becomes garbage and is erased after the grace time for readers. A
  * crash in between leaves unreferenced stripes, which the consistency check erases. The new stripe
  * keeps the serial of the old one: so the recovery of an index from the disks knows that both are
- * the same.
+ * the same. A pack is rewritten instead, because many rows reference it.
  *
  * <p>Threads: a virtual thread of its own, with helpers; the totals are safe to read from any.
  */
@@ -88,6 +94,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   private final CurrentClusterMap map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final Index index;
+  private final Stripes store;
   private final BooleanSupplier mustYield;
   private final Consumer<StripeLoss> report;
   private final BooleanSupplier isBackgroundLeader;
@@ -100,6 +107,9 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   /** Number of stripes that the last complete pass moved, the highest number if there was none. */
   private long movedBefore = Long.MAX_VALUE;
 
+  /** Packs whose members were moved. The index lists them until their grace time is over. */
+  private final Set<StripeId> emptiedPacks = new HashSet<>();
+
   /**
    * @param mustYield true while other work needs the disks more
    * @param report takes a damaged shard that needs repair
@@ -109,6 +119,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       CurrentClusterMap map,
       Function<DiskId, Optional<ShardDisk>> disks,
       Index index,
+      Stripes store,
       BooleanSupplier mustYield,
       Consumer<StripeLoss> report,
       BooleanSupplier isBackgroundLeader,
@@ -118,6 +129,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     this.map = map;
     this.disks = disks;
     this.index = index;
+    this.store = store;
     this.mustYield = mustYield;
     this.report = report;
     this.isBackgroundLeader = isBackgroundLeader;
@@ -204,6 +216,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     private final long began = creationTimes.instant().toEpochMilli();
 
     private long seen;
+    private long workingSinceNanos;
     private final AtomicLong moved = new AtomicLong();
 
     private record StripeMove(long partition, ExtentReference by, Extent was, PlacementGroup to) {}
@@ -223,7 +236,15 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
 
     /** Moves stripes; returns true if the disks are balanced. */
     boolean isBalanced() throws IOException, InterruptedException {
-      if (!walk(this::note) || !walk(this::rebalance)) {
+      PackUse.forEach(
+          index,
+          use -> {
+            if (isMeasured(use)) {
+              balancing.add(use.pack());
+              seen++;
+            }
+          });
+      if (!walk(this::note) || !rebalancePacks() || !walk(this::rebalance)) {
         movedBefore = Long.MAX_VALUE;
         return false;
       }
@@ -231,6 +252,72 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
           moved.get() <= NEGLIGIBLE_SHARE * seen || moved.get() > PROGRESS_SHARE * movedBefore;
       movedBefore = moved.get();
       return balanced;
+    }
+
+    private boolean isOld(Extent extent) {
+      return extent.stripe().createdMillis() < began;
+    }
+
+    private boolean isMeasured(PackUse use) {
+      return isOld(use.pack()) && !emptiedPacks.contains(use.id());
+    }
+
+    /** Returns false if packs remain that one walk could not move. */
+    private boolean rebalancePacks() throws IOException {
+      var rewrite =
+          new PackRewrite(
+              index,
+              store,
+              _ -> rest(),
+              member -> {
+                if (emptiedPacks.add(member.extent().stripe())) {
+                  count(member.extent());
+                }
+              });
+      var plannedCount = new AtomicLong();
+      var stillEmptied = new HashSet<StripeId>();
+      PackUse.forEach(
+          index,
+          use -> {
+            if (emptiedPacks.contains(use.id())) {
+              stillEmptied.add(use.id());
+            }
+            var to =
+                isMeasured(use)
+                    ? balancing.betterGroup(use.pack())
+                    : Optional.<PlacementGroup>empty();
+            if (to.isPresent()) {
+              balancing.move(use.pack(), to.get().id());
+              rewrite.move(use, Packs.Target.of(List.of(to.get()), false));
+              plannedCount.incrementAndGet();
+            }
+          });
+      emptiedPacks.retainAll(stillEmptied);
+      workingSinceNanos = System.nanoTime();
+      rewrite.run(() -> mayContinue(planned));
+      return mayContinue(planned) && (moved.get() == 0 || moved.get() == plannedCount.get());
+    }
+
+    /** Leaves the disks to clients for their share of the time. */
+    private void rest() throws InterruptedIOException {
+      if (mustYield.getAsBoolean()) {
+        try {
+          Thread.sleep(
+              Duration.ofNanos(
+                  BackgroundThrottle.restNanos(
+                      System.nanoTime() - workingSinceNanos, config.busySharePercent())));
+        } catch (InterruptedException _) {
+          Thread.currentThread().interrupt();
+          throw new InterruptedIOException("interrupted during rebalancing");
+        }
+      }
+      workingSinceNanos = System.nanoTime();
+    }
+
+    private void count(Extent stripe) {
+      moved.incrementAndGet();
+      stripes.increment();
+      bytes.increment((double) positions(stripe).length * stripe.shardBytes());
     }
 
     /** Returns false if the pass ended before the last reference. */
@@ -255,7 +342,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
 
     private List<Extent> old(ExtentReference.ReferencedExtents reference) {
       return reference.extents().stream()
-          .filter(extent -> extent.stripe().createdMillis() < began)
+          .filter(extent -> !extent.isPacked() && isOld(extent))
           .toList();
     }
 
@@ -273,14 +360,9 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       }
       removeShared(moves);
       for (int at = 0; at < moves.size() && mayContinue(planned); at += AT_ONCE) {
-        long began = System.nanoTime();
+        workingSinceNanos = System.nanoTime();
         take(moves.subList(at, Math.min(moves.size(), at + AT_ONCE)));
-        if (mustYield.getAsBoolean()) {
-          Thread.sleep(
-              Duration.ofNanos(
-                  BackgroundThrottle.restNanos(
-                      System.nanoTime() - began, config.busySharePercent())));
-        }
+        rest();
       }
     }
 
@@ -336,12 +418,9 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       }
       // After an exception the outcome is unknown: only a reply proves that the copy is
       // unreferenced.
-      var reply =
-          index.submit(new Command.MoveStripe(move.partition, move.by, move.was.stripe(), now));
-      if (reply instanceof Reply.MoveStripe.Moved) {
-        moved.incrementAndGet();
-        stripes.increment();
-        bytes.increment((double) positions(now).length * now.shardBytes());
+      var reply = index.submit(new Command.MoveStripes(move.partition, move.by, move.was, now));
+      if (reply instanceof Reply.MoveStripes.Moved) {
+        count(now);
       } else {
         erase(now);
       }

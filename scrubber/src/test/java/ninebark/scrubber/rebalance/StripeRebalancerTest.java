@@ -39,6 +39,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.fixture.MemoryStripes;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.StripeBalancing;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,6 +66,7 @@ class StripeRebalancerTest {
           map,
           cluster::disk,
           index,
+          new MemoryStripes(1),
           () -> false,
           reported::add,
           () -> true,

@@ -92,7 +92,7 @@ public final class Relocation {
   }
 
   /** Returns the groups, collected by scheme and device class. */
-  static Collection<List<PlacementGroup>> similarGroups(ClusterMap map) {
+  public static Collection<List<PlacementGroup>> similarGroups(ClusterMap map) {
     return map.groups().stream()
         .collect(
             Collectors.groupingBy(

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
@@ -36,9 +37,6 @@ final class Compaction {
 
   /** A sealed container with less live bytes than this is compacted. */
   private static final int MIN_LIVE_PERCENT = 50;
-
-  /** The same on a nearly full disk, where space is worth more than the bytes copied. */
-  private static final int MIN_LIVE_PERCENT_NEARLY_FULL = 95;
 
   /** The most bytes copied in one round, so that other maintenance has its turn. */
   private static final long BYTES_PER_ROUND = 64L << 20;
@@ -97,7 +95,8 @@ final class Compaction {
    */
   boolean round() throws IOException {
     long commits = log.commits();
-    int minLivePercent = log.isNearlyFull() ? MIN_LIVE_PERCENT_NEARLY_FULL : MIN_LIVE_PERCENT;
+    int minLivePercent =
+        log.isNearlyFull() ? DiskStatus.MIN_LIVE_PERCENT_NEARLY_FULL : MIN_LIVE_PERCENT;
     if (commits == finishedAtCommit && minLivePercent <= finishedMinLivePercent) {
       return false;
     }

@@ -1,40 +1,36 @@
 package ninebark.storagenode.stripe;
 
 import ninebark.erasure.Scheme;
-import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 
 /**
- * The disk space of an object, calculated from its length, or from its extents if it may be
- * compressed. Excludes record headers, missing shards and duplicate shards. Pure.
+ * The disk space of an object, calculated from its extents. Excludes record headers, missing shards
+ * and duplicate shards. Pure.
  *
  * @param shards the number of shards, each written with one disk operation
  */
 public record StoredSize(long shards, long bytes) {
   public static final StoredSize NOTHING = new StoredSize(0, 0);
 
-  /** Returns the size of an object or part without compression. */
-  public static StoredSize of(Scheme scheme, long length, StripeConfig config) {
-    int most =
-        StripeShape.capacity(
-            scheme, StripeShape.bufferBytes(config.stripeBytes()), config.stripeBytes());
-    long whole = length / most;
-    var all = NOTHING.plus(stripe(scheme, most), whole);
-    int rest = (int) (length % most);
-    return rest == 0 ? all : all.plus(stripe(scheme, rest), 1);
+  /** Returns the size of an existing stripe, or a member's share of its pack. */
+  public static StoredSize of(Scheme scheme, Extent extent) {
+    var whole = of(StripeShape.of(scheme, extent));
+    return extent
+        .inPack()
+        .map(
+            pack ->
+                new StoredSize(share(whole.shards, extent, pack), share(whole.bytes, extent, pack)))
+        .orElse(whole);
   }
 
-  /** Returns the size of an existing stripe. */
-  public static StoredSize of(Scheme scheme, Extent extent) {
-    return of(StripeShape.of(scheme, extent));
+  /** Rounds so that the shares of all members add up to the total. */
+  private static long share(long total, Extent member, Extent.InPack pack) {
+    return total * (pack.offset() + member.storedLength()) / pack.memberBytes()
+        - total * pack.offset() / pack.memberBytes();
   }
 
   private static StoredSize of(StripeShape shape) {
     return new StoredSize(shape.storedShards(), (long) shape.storedShards() * shape.shardBytes());
-  }
-
-  private static StoredSize stripe(Scheme scheme, int length) {
-    return of(StripeShape.of(scheme, EncryptedLength.of(length)));
   }
 
   /** Returns the sum of this and a multiple of another size. */

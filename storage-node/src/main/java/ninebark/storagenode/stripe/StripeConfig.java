@@ -74,4 +74,9 @@ public record StripeConfig(long writeMemoryBytes, long readMemoryBytes, Internal
   public int stripeBytes() {
     return internal.stripeBytes;
   }
+
+  /** Returns the configuration for one writer and one reader at a time. */
+  public StripeConfig withLeastMemory() {
+    return new StripeConfig(internal.stripeBytes, 4L * internal.pieceBytes, internal);
+  }
 }

@@ -5,24 +5,47 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.util.Map;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
 import org.junit.jupiter.api.Test;
 
 class StoredSizeTest {
-  private static final StripeConfig CONFIG = StripeConfig.DEFAULT;
 
-  private static StoredSize cold(long length) {
-    return StoredSize.of(Scheme.rs(10, 4), length, CONFIG);
+  private static StoredSize cold(int length) {
+    return StoredSize.of(Scheme.rs(10, 4), stripe(length));
+  }
+
+  private static Extent stripe(int length) {
+    return new Extent(
+        new StripeId(1, 2),
+        new GroupId(3),
+        length,
+        StripeShape.of(Scheme.rs(10, 4), EncryptedLength.of(length)).shardBytes());
   }
 
   @Test
-  void large_objects_take_the_space_given_by_the_scheme() {
-    var large = cold(1L << 30);
-    assertThat(large.bytes() / (double) (1L << 30)).isCloseTo(1.4, within(0.001));
-    assertThat(large.shards()).isEqualTo(14 * 256);
-    assertThat(cold(0)).isEqualTo(StoredSize.NOTHING);
+  void full_stripes_take_the_space_given_by_the_scheme() {
+    var large = cold(4 << 20);
+    assertThat(large.bytes() / (double) (4 << 20)).isCloseTo(1.4, within(0.001));
+    assertThat(large.shards()).isEqualTo(14);
+  }
+
+  @Test
+  void the_shares_of_all_members_add_up_to_their_pack() {
+    var member = stripe(20 << 10);
+    var sum = StoredSize.NOTHING;
+    for (int i = 0; i < 200; i++) {
+      sum =
+          sum.plus(
+              StoredSize.of(
+                  Scheme.rs(10, 4),
+                  member.packedInto(
+                      stripe(4 << 20), i * member.storedLength(), 200 * member.storedLength())),
+              1);
+    }
+    assertThat(sum).isEqualTo(cold(4 << 20));
   }
 
   @Test

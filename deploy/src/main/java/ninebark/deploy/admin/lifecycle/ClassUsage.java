@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.deploy.admin.buckets.ObjectBytes;
+import java.util.concurrent.atomic.AtomicLong;
 import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AccessHistory;
@@ -17,31 +17,29 @@ import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidate.Kind;
 import ninebark.metadata.LifecycleCandidatePage;
+import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
-import ninebark.metadata.VersionSelector;
+import ninebark.metadata.pack.VersionExtents;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.stripe.StoredSize;
-import ninebark.storagenode.stripe.StripeConfig;
 
 /**
  * Counts the objects of each storage class from the index entries of all versions; reads no object
- * data. Disk space is calculated from the length of each object. Only for classes with compression,
- * its extents are queried.
+ * data. Disk space is calculated from their extents.
  */
 final class ClassUsage {
   private static final int PAGE = 1_000;
 
   /** The configured classes, and those of them that determine disk space. */
-  record Settings(
-      Map<String, StorageClassConfig> classes,
-      StorageClasses available,
-      StripeConfig stripes,
-      int inlineBytes) {}
+  record Settings(Map<String, StorageClassConfig> classes, StorageClasses available) {}
 
   private final Index index;
   private final Settings settings;
+  private final ClusterMap map;
   private final Map<String, Sum> sums = new LinkedHashMap<>();
 
-  private ClassUsage(Index index, Settings settings) {
+  private ClassUsage(Index index, Settings settings) throws IOException {
+    map = index.query(new Query.ReadClusterMap()).orElseThrow();
     this.index = index;
     this.settings = settings;
     settings.classes().keySet().forEach(name -> sums.put(name, new Sum(name)));
@@ -53,18 +51,16 @@ final class ClassUsage {
       Optional<LifecycleCandidatePage.Position> after = Optional.empty();
       do {
         var page = index.query(new Query.ListLifecycleCandidates(bucket.id(), "", after, PAGE));
-        for (var version : page.versions()) {
-          if (version.kind() instanceof Kind.Stored stored) {
-            usage.add(bucket, version, stored);
-          }
-        }
+        usage.add(bucket, page.versions());
         after = page.resumeAfter();
       } while (after.isPresent());
     }
     return usage.view();
   }
 
-  private ClassesView view() {
+  private ClassesView view() throws IOException {
+    var deleted = new AtomicLong();
+    PackUse.forEach(index, use -> deleted.addAndGet(use.deletedBytes()));
     var all = new ArrayList<ClassesView.StorageClass>();
     sums.forEach(
         (name, sum) -> {
@@ -82,11 +78,32 @@ final class ClassUsage {
                   sum.onDisks.shards(),
                   settings.available().refusal(name)));
         });
-    return new ClassesView(List.copyOf(all));
+    return new ClassesView(List.copyOf(all), deleted.get());
   }
 
-  private void add(Bucket bucket, LifecycleCandidate version, Kind.Stored stored)
-      throws IOException {
+  private void add(Bucket bucket, List<LifecycleCandidate> page) throws IOException {
+    var versions = new LinkedHashMap<Query.VersionName, Sum>();
+    for (var version : page) {
+      if (version.kind() instanceof Kind.Stored stored) {
+        versions.put(version.name(), add(stored));
+      }
+    }
+    VersionExtents.forEach(
+        index,
+        bucket.id(),
+        List.copyOf(versions.keySet()),
+        (version, _, row) -> {
+          var sum = versions.get(version);
+          for (var extent : row.extents()) {
+            map.group(extent.group())
+                .ifPresent(
+                    group ->
+                        sum.onDisks = sum.onDisks.plus(StoredSize.of(group.scheme(), extent), 1));
+          }
+        });
+  }
+
+  private Sum add(Kind.Stored stored) {
     var tier =
         stored
             .accessHistory()
@@ -98,30 +115,7 @@ final class ClassUsage {
     var sum = sums.computeIfAbsent(name, _ -> new Sum(equivalentClass));
     sum.count++;
     sum.bytes += stored.length();
-    sum.onDisks = sum.onDisks.plus(diskSpace(bucket, version, equivalentClass, stored.length()), 1);
-  }
-
-  private StoredSize diskSpace(
-      Bucket bucket, LifecycleCandidate version, String storageClass, long length)
-      throws IOException {
-    var known = settings.available().byName().get(storageClass);
-    if (known == null || length <= settings.inlineBytes()) {
-      return StoredSize.NOTHING;
-    }
-    var scheme = known.longTermKind().scheme();
-    if (known.longTermKind().compression().isPresent()) {
-      var exactly = new VersionSelector.Exactly(version.version());
-      var found = index.query(new Query.ReadObject(bucket.id(), version.key(), exactly));
-      // A version that was deleted since the page was read counts as uncompressed.
-      if (found instanceof Query.Lookup.Hit<Query.StoredObject>(var object)) {
-        var all = StoredSize.NOTHING;
-        for (var extent : ObjectBytes.of(index, object).extents()) {
-          all = all.plus(StoredSize.of(scheme, extent), 1);
-        }
-        return all;
-      }
-    }
-    return StoredSize.of(scheme, length, settings.stripes());
+    return sum;
   }
 
   private static final class Sum {

@@ -2,7 +2,6 @@ package ninebark.deploy.admin.lifecycle;
 
 import java.util.Map;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -18,8 +17,7 @@ public final class ClassesEndpoints {
 
   public static Map<String, AdminEndpoint> of(
       Index index, AllBuckets buckets, NinebarkConfig config, StorageClasses classes) {
-    var settings =
-        new ClassUsage.Settings(config.classes(), classes, config.stripes(), Limits.INLINE_BYTES);
+    var settings = new ClassUsage.Settings(config.classes(), classes);
     return Map.of(
         CLASSES,
         AdminEndpoint.get(

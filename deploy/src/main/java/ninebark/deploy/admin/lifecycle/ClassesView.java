@@ -8,7 +8,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.units.Amounts;
 
 /** The size of each storage class, as {@code GET /classes} returns it. */
-record ClassesView(List<StorageClass> classes) {
+record ClassesView(List<StorageClass> classes, long deletedBytesInPacks) {
   private static final int CHART_CHARS = 30;
 
   /**
@@ -49,6 +49,10 @@ record ClassesView(List<StorageClass> classes) {
     return table.text()
         + "\n"
         + "Disk space includes parity. The smallest objects are stored in the index and use none.\n"
+        + (deletedBytesInPacks == 0
+            ? ""
+            : "Packs still hold %s of deleted data. Compaction frees it when disks need the space.\n"
+                .formatted(Amounts.bytes(deletedBytesInPacks)))
         + classes.stream()
             .filter(one -> one.refusal.isPresent())
             .collect(

@@ -142,7 +142,7 @@ record ScrubView(
         lost.extent().group().toString(),
         lost.extent().stripe().toString(),
         lost.extent().length(),
-        lost.owner().map(owner -> name(owner, buckets, cipher)));
+        lost.owner().map(owner -> name(owner, buckets, cipher)).or(lost::object));
   }
 
   private static String name(StripeOwner owner, Map<Long, String> buckets, DataCipher cipher) {

@@ -50,6 +50,7 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
       case Query.ListAnnotations list ->
           queryAfterFetch(query, list.bucket(), list.key(), list.version());
       case Query.ReadVersions _,
+          Query.ReadReferences _,
           Query.FindUpload _,
           Query.FindCompletedUpload _,
           Query.ListParts _,

@@ -83,6 +83,7 @@ public record PastIndex(Index index, Instant moment) implements ForwardingIndex 
       case Query.HeadObject _,
           Query.ReadObject _,
           Query.ReadVersions _,
+          Query.ReadReferences _,
           Query.ReadAnnotation _,
           Query.ListAnnotations _,
           Query.FindUpload _,

@@ -1,0 +1,169 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Random;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Waiting;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** Tests packs together with what happens to the disks and the index of one server. */
+@Tag("gate")
+class PackedDisksTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String NO_GRACE = "garbage-collection: {grace: 0 s}\n";
+
+  @TempDir Path folder;
+  private final StoredObjects objects = new StoredObjects();
+
+  private TestStore start(String yaml) throws Exception {
+    return TestStore.start(folder.resolve("data"), yaml);
+  }
+
+  private String disks(int count) throws IOException {
+    var disks = new ArrayList<Path>();
+    for (int i = 0; i < count; i++) {
+      disks.add(Files.createDirectories(folder.resolve("disk-" + i)));
+    }
+    return "disks: " + disks + "\n";
+  }
+
+  @Test
+  void objects_of_20_kib_take_at_most_one_and_a_half_times_their_size() throws Exception {
+    try (var store = start("");
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      objects.put(s3, 100, 20 << 10);
+      double before = store.pages().metric("ninebark_disk_written_bytes_total");
+
+      store.reencode("STANDARD");
+
+      assertThat(
+              (store.pages().metric("ninebark_disk_written_bytes_total") - before)
+                  / objects.bytes())
+          .isBetween(1.4, 1.5);
+      assertThat(CommandOutput.printed(0, "classes", "--admin", store.admin()))
+          .containsPattern("STANDARD +RS.10,4. .*x 1.4");
+    }
+  }
+
+  @Test
+  void the_index_is_recovered_from_packs_that_are_newer_than_its_snapshot() throws Exception {
+    try (var store = start("snapshots: {interval: 300 ms}");
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      objects.put(s3, 6, 30 << 10);
+      store.reencode("STANDARD");
+      objects.delete(s3, number -> number == 2);
+      objects.put(s3, 3, 40 << 10);
+      double taken = store.pages().metric("ninebark_index_snapshots_taken_total");
+      Await.await(
+          TIMEOUT,
+          () -> {
+            // Only a changed index gets a snapshot.
+            s3.deleteBucketTagging(r -> r.bucket(StoredObjects.BUCKET));
+            return store.pages().metric("ninebark_index_snapshots_taken_total") >= taken + 2;
+          });
+    }
+    try (var store = start(NO_GRACE);
+        var s3 = store.client()) {
+      objects.put(s3, 3, 50 << 10);
+      objects.put(s3, 5 << 20);
+      store.reencode("STANDARD");
+      // Compaction merges both packs, so all data has moved once or twice.
+      Await.await(
+          TIMEOUT,
+          () ->
+              store.pages().metric("ninebark_pack_compaction_bytes_total") > 0
+                  && store.pages().json("/classes").required("deletedBytesInPacks").asLong() == 0);
+    }
+    var data = folder.resolve("data");
+    try (var files = Files.walk(data)) {
+      for (var lost :
+          files
+              .filter(file -> file.endsWith("index-mirror") || file.equals(data.resolve("index")))
+              .toList()) {
+        Folders.delete(lost);
+      }
+    }
+
+    CommandOutput.printed(0, "recover", "index", "--data", data.toString());
+
+    try (var store = start(NO_GRACE);
+        var s3 = store.client()) {
+      assertThat(store.reencode("STANDARD").get("failedVersions").asInt()).isZero();
+      objects.check(s3);
+    }
+  }
+
+  @Test
+  void the_objects_of_a_lost_pack_are_named() throws Exception {
+    var config = disks(4) + "scrub: {start-delay: 0 s}\n";
+    try (var store = start(config);
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      objects.put(s3, 3, 100 << 10);
+      store.reencode("STANDARD");
+    }
+    for (int i = 0; i < 4; i++) {
+      Folders.delete(folder.resolve("disk-" + i + "/containers"));
+      Folders.delete(folder.resolve("disk-" + i + "/index"));
+      Files.createDirectory(folder.resolve("disk-" + i + "/containers"));
+    }
+    try (var store = start(config)) {
+      Waiting.awaitAsserted(
+          TIMEOUT,
+          () ->
+              assertThat(store.pages().json("/scrub").at("/check/lost").toString())
+                  .contains("s3://objects/key-0", "s3://objects/key-1", "s3://objects/key-2"));
+    }
+  }
+
+  @Test
+  void a_full_store_takes_as_much_again_each_time_that_a_random_half_is_deleted() throws Exception {
+    var config =
+        disks(8)
+            + """
+        disk: {capacity-bytes: %d MiB, reserve-bytes: 2 MiB}
+        lifecycle: {day-length: 1 s}
+        classes: {STANDARD: {scheme: "RS(6,2)", survives-disks-count: 2, survives-azs-count: 0}}
+        """
+                .formatted(Integer.getInteger("ninebark.disk-mib", 48));
+    var random = new Random(1);
+    try (var store = start(config);
+        var s3 = store.clientWithoutRetries()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      long first = fill(s3, random);
+      for (int round = 1; round <= 3; round++) {
+        objects.delete(s3, _ -> random.nextBoolean());
+        assertThat(fill(s3, random))
+            .as("bytes until the first refusal in round %d", round)
+            .isGreaterThan(first * 9 / 10);
+      }
+      assertThat(store.pages().metric("ninebark_pack_compaction_bytes_total")).isPositive();
+      objects.check(s3);
+    }
+  }
+
+  /** Uploads until the first refusal, and returns the stored bytes. */
+  private long fill(S3Client s3, Random random) {
+    while (true) {
+      try {
+        objects.put(s3, random.nextInt(20 << 10, 600 << 10));
+      } catch (S3Exception refused) {
+        System.out.printf("status %d at %,d bytes%n", refused.statusCode(), objects.bytes());
+        assertThat(refused.statusCode()).isIn(503, 507);
+        return objects.bytes();
+      }
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package ninebark.metadata.pack;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import ninebark.metadata.Index;
+import ninebark.metadata.PackUse;
+import ninebark.metadata.Query;
+import ninebark.metadata.ReferencePosition;
+import ninebark.storagenode.Packs;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.Stripes;
+
+/**
+ * Moves the referenced members of chosen packs into new packs, in one walk over all references.
+ *
+ * <p>The members of a pack wait until all are found. So each pack is read once and in order, and
+ * its space returns before the walk ends. Threads: one.
+ */
+public final class PackRewrite {
+  /** The most packs of one walk. */
+  public static final int MAX_PACKS = 50_000;
+
+  private static final int PAGE = 1_000;
+
+  /** Members are written when they fill this many packs. */
+  private static final int BATCH_PACKS = 8;
+
+  private static final int LEAST_MEMBER_BYTES = 16 << 10;
+
+  /** A chosen pack and its members found so far. */
+  private static final class Chosen {
+    final Packs.Target target;
+    final List<Packer.Source> members = new ArrayList<>();
+    long missingBytes;
+    long expectedCount;
+
+    Chosen(Packs.Target target, long missingBytes) {
+      this.target = target;
+      this.missingBytes = missingBytes;
+    }
+  }
+
+  private final Index index;
+  private final Stripes stripes;
+  private final Packs.Throttle throttle;
+  private final Consumer<Packer.Source> onMoved;
+  private final Map<StripeId, Chosen> chosen = new LinkedHashMap<>();
+  private final Set<StripeId> mustMove = new HashSet<>();
+  private final Map<Packs.Target, Packer> packers = new LinkedHashMap<>();
+
+  /** The expected members of the packs of which some are found. */
+  private long waitingCount;
+
+  public PackRewrite(
+      Index index, Stripes stripes, Packs.Throttle throttle, Consumer<Packer.Source> onMoved) {
+    this.index = index;
+    this.stripes = stripes;
+    this.throttle = throttle;
+    this.onMoved = onMoved;
+  }
+
+  /** Chooses a pack; returns false if there are enough for one walk. */
+  public boolean move(PackUse pack, Packs.Target target) {
+    return merge(pack, target) && mustMove.add(pack.id());
+  }
+
+  /** Chooses a pack that is rewritten only together with another pack. */
+  public boolean merge(PackUse pack, Packs.Target target) {
+    return chosen.size() < MAX_PACKS
+        && chosen.putIfAbsent(pack.id(), new Chosen(target, pack.referencedBytes())) == null;
+  }
+
+  /**
+   * Rewrites the chosen packs. Those whose members do not fit into memory are left to another walk.
+   *
+   * @param mayContinue asked before each page and each batch
+   */
+  public void run(BooleanSupplier mayContinue) throws IOException {
+    var from = Optional.of(ReferencePosition.START);
+    while (from.isPresent() && !chosen.isEmpty() && mayContinue.getAsBoolean()) {
+      var page = index.query(new Query.ListReferences(from.get(), PAGE));
+      for (var row : page.references()) {
+        for (var extent : row.extents()) {
+          if (chosen.containsKey(extent.stripe()) && mayContinue.getAsBoolean()) {
+            add(new Packer.Source(from.get().partition(), row.reference(), extent));
+          }
+        }
+      }
+      from = page.resumeFrom();
+    }
+    // The missing members of these packs are in the garbage queue.
+    for (var id : List.copyOf(chosen.keySet())) {
+      if (mayContinue.getAsBoolean()) {
+        release(id);
+      }
+    }
+    for (var packer : packers.values()) {
+      if (mayContinue.getAsBoolean()) {
+        flush(packer);
+      }
+    }
+  }
+
+  private void add(Packer.Source member) throws IOException {
+    var id = member.extent().stripe();
+    var pack = chosen.get(id);
+    if (pack.members.isEmpty()) {
+      // The first member's length gives an estimate of their number.
+      if (waitingCount >= Packer.MAX_SOURCES) {
+        chosen.remove(id);
+        return;
+      }
+      pack.expectedCount =
+          Math.ceilDiv(
+              pack.missingBytes, Math.max(member.extent().storedLength(), LEAST_MEMBER_BYTES));
+      waitingCount += pack.expectedCount;
+    }
+    pack.members.add(member);
+    pack.missingBytes -= member.extent().storedLength();
+    if (pack.members.size() > pack.expectedCount) {
+      pack.expectedCount++;
+      waitingCount++;
+    }
+    if (pack.missingBytes <= 0 || waitingCount > 2L * Packer.MAX_SOURCES) {
+      release(id);
+    }
+  }
+
+  private void release(StripeId id) throws IOException {
+    var pack = chosen.remove(id);
+    waitingCount -= pack.expectedCount;
+    var packer =
+        packers.computeIfAbsent(
+            pack.target, target -> new Packer(index, stripes, target, throttle, onMoved));
+    pack.members.forEach(packer::add);
+    if (packer.bytes() >= BATCH_PACKS * stripes.packs().capacity(pack.target)
+        || packer.sourceCount() >= Packer.MAX_SOURCES / packers.size()) {
+      flush(packer);
+    }
+  }
+
+  private void flush(Packer packer) throws IOException {
+    packer.flush(member -> mustMove.contains(member.stripe()));
+  }
+}

@@ -1,0 +1,181 @@
+package ninebark.metadata.pack;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import ninebark.metadata.Command;
+import ninebark.metadata.ExtentReference;
+import ninebark.metadata.Index;
+import ninebark.metadata.Reply;
+import ninebark.storagenode.Extent;
+import ninebark.storagenode.Packs;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.Stripes;
+
+/**
+ * Collects extents and moves them into new packs. It writes and verifies each pack, and then one
+ * command replaces the old extents. A crash before that command leaves an orphan, a crash after it
+ * garbage.
+ *
+ * <p>Threads: one.
+ */
+public final class Packer {
+  /** Callers write what they have collected at this number of extents, to bound their memory. */
+  public static final int MAX_SOURCES = 50_000;
+
+  /** The most moves of one pack; they must fit into one command. */
+  private static final int MAX_MOVES = 4_000;
+
+  /** An extent, with the row that references it. */
+  public record Source(long partition, ExtentReference reference, Extent extent) {}
+
+  private final Index index;
+  private final Stripes stripes;
+  private final Packs.Target target;
+  private final Packs.Throttle throttle;
+  private final Consumer<Source> onMoved;
+  private final Set<Source> sources = new LinkedHashSet<>();
+  private long bytes;
+
+  public Packer(
+      Index index,
+      Stripes stripes,
+      Packs.Target target,
+      Packs.Throttle throttle,
+      Consumer<Source> onMoved) {
+    this.index = index;
+    this.stripes = stripes;
+    this.target = target;
+    this.throttle = throttle;
+    this.onMoved = onMoved;
+  }
+
+  public void add(Source source) {
+    if (sources.add(source)) {
+      bytes += source.extent.storedLength();
+    }
+  }
+
+  public int sourceCount() {
+    return sources.size();
+  }
+
+  /** Returns the stored length of the collected extents. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Writes the collected extents, and forgets them also if that fails. Extents that are unreadable
+   * or no longer referenced stay where they are.
+   *
+   * @param mustMove selects the stripes that are worth a new pack without any other stripe
+   */
+  public void flush(Predicate<Extent> mustMove) throws IOException {
+    var byPartition =
+        sources.stream()
+            .collect(Collectors.groupingBy(Source::partition, TreeMap::new, Collectors.toList()));
+    sources.clear();
+    bytes = 0;
+    for (var some : byPartition.values()) {
+      var first = some.getFirst().extent;
+      if (mustMove.test(first)
+          || some.stream().anyMatch(other -> !other.extent.stripe().equals(first.stripe()))) {
+        for (var pack : split(inDiskOrder(some), stripes.packs().capacity(target))) {
+          write(pack);
+        }
+      }
+    }
+  }
+
+  /**
+   * Sorts by age, which is the order on the disks, and the order in which lifecycle rules and locks
+   * end. The stripes of one object stay together.
+   */
+  private static List<Source> inDiskOrder(List<Source> sources) {
+    var firstStripes = new HashMap<Object, StripeId>();
+    sources.forEach(source -> firstStripes.putIfAbsent(unit(source), source.extent.stripe()));
+    return sources.stream()
+        .sorted(
+            Comparator.<Source, StripeId>comparing(source -> firstStripes.get(unit(source)))
+                .thenComparingInt(source -> source.extent.offset()))
+        .toList();
+  }
+
+  /** Returns a key that is equal for extents that are read one after the other. */
+  private static Object unit(Source source) {
+    if (source.extent.isPacked()) {
+      return source.extent.stripe();
+    }
+    return source.reference instanceof ExtentReference.PartReference(long content, int _)
+        ? content
+        : source.reference;
+  }
+
+  /** Cuts the sources into packs of similar length. Rows that share an extent get the same pack. */
+  private static List<List<Source>> split(List<Source> sources, long capacity) {
+    var byExtent =
+        sources.stream()
+            .collect(
+                Collectors.groupingBy(Source::extent, LinkedHashMap::new, Collectors.toList()));
+    long total = byExtent.keySet().stream().mapToLong(Extent::storedLength).sum();
+    long even = Math.ceilDiv(total, Math.ceilDiv(total, capacity));
+    var packs = new ArrayList<List<Source>>();
+    long filled = capacity;
+    for (var member : byExtent.entrySet()) {
+      int length = member.getKey().storedLength();
+      boolean isFull = filled >= even || filled + length > capacity;
+      filled += length;
+      for (var source : member.getValue()) {
+        if (isFull || packs.getLast().size() == MAX_MOVES) {
+          packs.add(new ArrayList<>());
+          filled = length;
+          isFull = false;
+        }
+        packs.getLast().add(source);
+      }
+    }
+    return packs;
+  }
+
+  private void write(List<Source> pack) throws IOException {
+    var members =
+        stripes
+            .packs()
+            .write(pack.stream().map(Source::extent).distinct().toList(), target, throttle);
+    var copied = pack.stream().filter(source -> members.containsKey(source.extent)).toList();
+    if (copied.isEmpty()) {
+      return;
+    }
+    var moves =
+        copied.stream()
+            .map(
+                source ->
+                    new Command.ExtentMove(
+                        source.reference,
+                        List.of(source.extent),
+                        List.of(members.get(source.extent))))
+            .toList();
+    // After an exception the outcome is unknown: only a reply proves that the pack is unreferenced.
+    var reply = index.submit(new Command.MoveStripes(copied.getFirst().partition, moves));
+    if (reply instanceof Reply.MoveStripes.Moved moved) {
+      var skipped = Set.copyOf(moved.skipped());
+      IntStream.range(0, copied.size())
+          .filter(i -> !skipped.contains(i))
+          .mapToObj(copied::get)
+          .forEach(onMoved);
+    } else {
+      stripes.erase(moves.getFirst().to());
+    }
+  }
+}

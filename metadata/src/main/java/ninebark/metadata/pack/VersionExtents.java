@@ -1,0 +1,55 @@
+package ninebark.metadata.pack;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.ExtentReference;
+import ninebark.metadata.Index;
+import ninebark.metadata.LifecycleCandidate;
+import ninebark.metadata.LifecycleCandidatePage;
+import ninebark.metadata.Query;
+
+/** Finds the extents of versions, page by page, so that the largest object needs little memory. */
+public final class VersionExtents {
+  private static final int PAGE = 1_000;
+
+  private VersionExtents() {}
+
+  /** Receives a version's content, or one of its parts or annotations. */
+  public interface Visitor {
+    void visit(Query.VersionName version, long partition, ExtentReference.ReferencedExtents row)
+        throws IOException;
+  }
+
+  /**
+   * @param versions in the order of their keys; those that no longer exist are left out
+   */
+  public static void forEach(
+      Index index, BucketId bucket, List<Query.VersionName> versions, Visitor visitor)
+      throws IOException {
+    int firstPart = 0;
+    for (int at = 0; at < versions.size(); ) {
+      var asked = versions.subList(at, Math.min(versions.size(), at + PAGE));
+      var page = index.query(new Query.ReadReferences(bucket, asked, firstPart));
+      for (int i = 0; i < page.references().size(); i++) {
+        for (var row : page.references().get(i)) {
+          visitor.visit(asked.get(i), page.partition(), row);
+        }
+      }
+      at += page.references().size() - (page.nextPart().isPresent() ? 1 : 0);
+      firstPart = page.nextPart().orElse(0);
+    }
+  }
+
+  /** Visits all versions of a bucket. */
+  public static void forEach(Index index, BucketId bucket, Visitor visitor) throws IOException {
+    Optional<LifecycleCandidatePage.Position> after = Optional.empty();
+    do {
+      var page = index.query(new Query.ListLifecycleCandidates(bucket, "", after, PAGE));
+      forEach(
+          index, bucket, page.versions().stream().map(LifecycleCandidate::name).toList(), visitor);
+      after = page.resumeAfter();
+    } while (after.isPresent());
+  }
+}

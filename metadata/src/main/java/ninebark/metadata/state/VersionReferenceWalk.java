@@ -1,0 +1,102 @@
+package ninebark.metadata.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import ninebark.metadata.Content;
+import ninebark.metadata.ExtentReference;
+import ninebark.metadata.ExtentReference.ReferencedExtents;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Query;
+import ninebark.metadata.rows.AnnotationRow;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.ObjectRow;
+import ninebark.metadata.rows.PartRow;
+import ninebark.metadata.rows.RecordRow;
+import ninebark.metadata.rows.RowKeys;
+import ninebark.metadata.rows.Rows;
+
+/** Reads one page of the rows that reference the extents of some versions. Threads: one. */
+final class VersionReferenceWalk {
+  private static final int MAX_EXTENTS = 10_000;
+
+  private final Rows rows;
+  private final List<List<ReferencedExtents>> references = new ArrayList<>();
+  private Optional<Integer> nextPart = Optional.empty();
+  private int extentCount;
+
+  VersionReferenceWalk(Rows rows) {
+    this.rows = rows;
+  }
+
+  Query.VersionReferences page(
+      Query.ReadReferences read, Function<Query.VersionName, Optional<ObjectRow>> lookup) {
+    var bounds = PartitionState.boundsOf(rows);
+    for (var version : read.versions()) {
+      boolean isFirst = references.isEmpty();
+      if (!isFirst
+          && (extentCount >= MAX_EXTENTS
+              || !bounds.contains(new KeyPosition(read.bucket(), version.key())))) {
+        break;
+      }
+      references.add(new ArrayList<>());
+      lookup.apply(version).ifPresent(row -> addVersion(row, isFirst ? read.firstPart() : 0));
+    }
+    return new Query.VersionReferences(bounds.number(), references, nextPart);
+  }
+
+  private void addVersion(ObjectRow object, int firstPart) {
+    if (firstPart == 0 && object.annotations().count() > 0) {
+      long set = object.annotations().set();
+      for (var row : rows.all(Family.ANNOTATIONS, RowKeys.annotations(set))) {
+        add(
+            new ExtentReference.AnnotationReference(set, RowKeys.annotationNameOf(row.key())),
+            AnnotationRow.decode(row.key(), row.value()).content());
+      }
+    }
+    switch (object.place()) {
+      case ObjectRow.Place.Inline _ -> {
+        // It has no extents.
+      }
+      case ObjectRow.Place.Striped(long number) -> {
+        var key = RowKeys.content(number);
+        rows.get(Family.CONTENTS, key)
+            .ifPresent(
+                value ->
+                    add(
+                        new ExtentReference.ContentReference(number),
+                        RecordRow.CONTENT.decode(key, value)));
+      }
+      case ObjectRow.Place.Parts(long content, int _) -> addParts(content, firstPart);
+    }
+  }
+
+  private void addParts(long content, int firstPart) {
+    try (var walk =
+        rows.scan(
+            Family.PARTS,
+            RowKeys.part(content, firstPart),
+            RowKeys.after(RowKeys.parts(content)))) {
+      for (; walk.isValid(); walk.next()) {
+        var row = walk.row();
+        int number = RowKeys.partNumberOf(row.key());
+        if (extentCount >= MAX_EXTENTS) {
+          nextPart = Optional.of(number);
+          return;
+        }
+        add(
+            new ExtentReference.PartReference(content, number),
+            PartRow.decode(row.key(), row.value()).content());
+      }
+    }
+  }
+
+  private void add(ExtentReference reference, Content content) {
+    var extents = GarbageQueue.extentsOf(content);
+    if (!extents.isEmpty()) {
+      references.getLast().add(new ReferencedExtents(reference, extents));
+      extentCount += extents.size();
+    }
+  }
+}
