@@ -37,8 +37,10 @@ public final class HugePages {
       // Only a hint: the memory is usable even if the calls fail. Java has already filled it with
       // zeros in small pages. The second call releases those, and Linux provides zeroed huge pages
       // on the next access.
-      if ((int) MADVISE.get().invokeExact(memory, bytes, MADV_HUGEPAGE) == 0) {
-        int _ = (int) MADVISE.get().invokeExact(memory, bytes, MADV_DONTNEED);
+      // Linux rounds the length up to whole pages, which would clear the memory behind this buffer.
+      long whole = bytes / HUGE_BYTES * HUGE_BYTES;
+      if ((int) MADVISE.get().invokeExact(memory, whole, MADV_HUGEPAGE) == 0) {
+        int _ = (int) MADVISE.get().invokeExact(memory, whole, MADV_DONTNEED);
       }
     } catch (Throwable bug) {
       throw new AssertionError("madvise: linked with a wrong signature", bug);
