@@ -1,9 +1,12 @@
 package ninebark.deploy;
 
 import ninebark.bench.Bench;
+import ninebark.deploy.admin.cluster.BenchDrivesCommand;
 import ninebark.deploy.admin.cluster.BenchStoresCommand;
 import picocli.CommandLine.Command;
 
-/** {@code ninebark bench}, with the benchmark that starts stores. */
-@Command(name = "bench", subcommands = BenchStoresCommand.class)
+/** {@code ninebark bench}, with the benchmarks that start stores. */
+@Command(
+    name = "bench",
+    subcommands = {BenchStoresCommand.class, BenchDrivesCommand.class})
 final class BenchCommand extends Bench {}

@@ -12,20 +12,20 @@ import ninebark.bench.client.RequestWriter;
 import ninebark.bench.client.Transport;
 
 /** Sends single requests before and after a run, and blocks for their responses. Threads: one. */
-final class BlockingClient implements AutoCloseable {
+public final class BlockingClient implements AutoCloseable {
   private final Duration timeout;
   private final EventLoop loop;
   private final ClientConnection connection;
   private final BlockingQueue<Outcome> outcomes = new ArrayBlockingQueue<>(1);
 
-  BlockingClient(Transport transport, RequestWriter writer, Duration timeout) {
+  public BlockingClient(Transport transport, RequestWriter writer, Duration timeout) {
     this.timeout = timeout;
     this.loop = transport.loops().getFirst();
     this.connection = transport.connection(loop, writer, outcomes::add);
   }
 
   /** Sends a request and waits for its outcome. An error response is an outcome, too. */
-  Outcome send(Request request) throws InterruptedException {
+  public Outcome send(Request request) throws InterruptedException {
     loop.execute(() -> connection.send(request));
     var outcome = outcomes.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
     if (outcome != null) {

@@ -293,19 +293,24 @@ public final class LocalCluster {
    */
   public static LocalCluster openOrCreateServer(Path folder, String settings) throws IOException {
     if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
-      var server = folder.toAbsolutePath().normalize().resolve(SERVER);
-      Files.createDirectories(server);
-      var ports = FreePorts.find(2);
-      Files.writeString(
-          server.resolve(CONFIG),
-          "data: \"%s\"\nlisten: \"%s:%d\"\nadmin: \"%s:%d\"\n"
-                  .formatted(
-                      server.resolve("data"), LOOPBACK, ports.getFirst(), LOOPBACK, ports.getLast())
-              + settings);
-      Files.write(folder.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
-      Files.createFile(folder.resolve(COMPLETE_MARKER));
+      configureServer(folder, settings, FreePorts.find(2));
     }
     return open(folder);
+  }
+
+  /** Writes or replaces the configuration of a store of one process, with its S3 and admin port. */
+  static void configureServer(Path folder, String settings, List<Integer> ports)
+      throws IOException {
+    var server = folder.toAbsolutePath().normalize().resolve(SERVER);
+    Files.createDirectories(server);
+    Files.writeString(
+        server.resolve(CONFIG),
+        "data: \"%s\"\nlisten: \"%s:%d\"\nadmin: \"%s:%d\"\n"
+                .formatted(
+                    server.resolve("data"), LOOPBACK, ports.getFirst(), LOOPBACK, ports.getLast())
+            + settings);
+    Files.write(folder.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
+    Files.writeString(folder.resolve(COMPLETE_MARKER), "");
   }
 
   private static void writeNode(

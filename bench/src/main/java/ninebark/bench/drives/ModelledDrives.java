@@ -1,0 +1,121 @@
+package ninebark.bench.drives;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
+
+/**
+ * Drives with XFS that behave like spinning ones. The model is the resource {@code
+ * spinning-disk.c}.
+ */
+final class ModelledDrives implements AutoCloseable {
+  private static final String SOURCE = "spinning-disk.c";
+
+  private final Path folder;
+  private final List<Path> models = new ArrayList<>();
+  private final List<Path> mountPoints = new ArrayList<>();
+
+  /** The commands that undo the set-up, in the order in which they must run. */
+  private final Deque<List<Object>> undo = new ConcurrentLinkedDeque<>();
+
+  ModelledDrives(Path folder) {
+    this.folder = folder;
+  }
+
+  void mount(int count) throws IOException {
+    var source = folder.resolve(SOURCE);
+    var program = folder.resolve("spinning-disk");
+    try (var resource = ModelledDrives.class.getResourceAsStream(SOURCE)) {
+      Files.copy(resource, source);
+    }
+    run(
+        "sh",
+        "-c",
+        "gcc -O2 -o \"$0\" \"$1\" $(pkg-config --cflags --libs fuse3)",
+        program,
+        source);
+    for (int number = 1; number <= count; number++) {
+      var image = folder.resolve(number + ".img");
+      var model = Files.createDirectory(folder.resolve("model-" + number));
+      var mountPoint = Files.createDirectory(folder.resolve("d" + number));
+      run("truncate", "-s", "8G", image);
+      run("mkfs.xfs", "-q", image);
+      run("nice", "-n", "-15", program, image, model);
+      undo.push(List.of("umount", "--lazy", model));
+      var device = Path.of(run("losetup", "--find", "--show", model.resolve("disk")));
+      undo.push(List.of("losetup", "--detach", device));
+      Files.writeString(Path.of("/sys/block/" + device.getFileName(), "queue/rotational"), "1");
+      run("mount", "-o", "noatime", device, mountPoint);
+      undo.push(List.of("umount", "--lazy", mountPoint));
+      models.add(model);
+      mountPoints.add(mountPoint);
+    }
+  }
+
+  List<Path> mountPoints() {
+    return List.copyOf(mountPoints);
+  }
+
+  DriveWork work() throws IOException {
+    var counters = new ArrayList<DriveWork.Counters>();
+    for (var model : models) {
+      try (var lines = Files.newBufferedReader(model.resolve("counters"))) {
+        counters.add(DriveWork.Counters.parse(lines.readLine()));
+      }
+    }
+    return new DriveWork(System.nanoTime() / 1e9, counters);
+  }
+
+  /** Sets whether the drives take their time. Without delays, a measurement is prepared sooner. */
+  void setDelays(boolean on) throws IOException {
+    for (var model : models) {
+      Files.writeString(model.resolve("counters"), on ? "1" : "0", StandardOpenOption.WRITE);
+    }
+  }
+
+  /** Evicts all containers from the page cache, as if the data were larger than the memory. */
+  void evict() throws IOException {
+    for (var mountPoint : mountPoints) {
+      var containers = mountPoint.resolve("containers").toFile().listFiles();
+      if (containers != null) {
+        for (var container : containers) {
+          // Fails if compaction has just deleted the file.
+          run("sh", "-c", "dd if=\"$0\" iflag=nocache count=0 || true", container);
+        }
+      }
+    }
+  }
+
+  /** Deletes all files of a drive. */
+  void erase(Path mountPoint) throws IOException {
+    run("find", mountPoint, "-mindepth", "1", "-delete");
+    run("sync", "-f", mountPoint);
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    while (!undo.isEmpty()) {
+      run(undo.pop().toArray());
+    }
+  }
+
+  private static String run(Object... words) throws IOException {
+    var command = Stream.of(words).map(Object::toString).toList();
+    var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    var output =
+        new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    if (process.onExit().join().exitValue() != 0) {
+      throw new IOException(
+          "%s: %s; the model needs root, gcc, pkg-config, libfuse3-dev and xfsprogs"
+              .formatted(String.join(" ", command), output));
+    }
+    return output;
+  }
+}
