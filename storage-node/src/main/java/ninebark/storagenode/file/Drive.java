@@ -1,15 +1,27 @@
 package ninebark.storagenode.file;
 
 /**
- * The device and mount point of a disk, for the operator who has to find it.
+ * The device of a disk: where an operator finds it, its kind and its size.
  *
  * @param folder the disk's folder as seen by the process that serves it; empty if unknown
  * @param mountPoint the mount point of the folder's file system
  * @param device the file system's device, such as {@code /dev/sdb1}
  * @param serial the drive's serial number; empty if the system does not provide it
+ * @param capacityBytes the size of the file system, to two digits; 0 if unknown
  */
-public record Drive(String folder, String mountPoint, String device, String serial) {
+public record Drive(
+    String folder,
+    String mountPoint,
+    String device,
+    String serial,
+    DeviceClass deviceClass,
+    long capacityBytes) {
   public static final Drive UNKNOWN = new Drive("", "", "", "");
+
+  /** Creates a drive of unknown kind and size. */
+  public Drive(String folder, String mountPoint, String device, String serial) {
+    this(folder, mountPoint, device, serial, DeviceClass.FLASH, 0);
+  }
 
   /** Returns true if the disk has its own file system, mounted at its folder. */
   public boolean isMounted() {

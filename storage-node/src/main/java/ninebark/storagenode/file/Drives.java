@@ -1,6 +1,8 @@
 package ninebark.storagenode.file;
 
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,18 @@ public final class Drives {
   }
 
   public static Drive of(Path folder) {
-    return new Drives(Path.of("/")).find(folder);
+    var found = new Drives(Path.of("/")).find(folder);
+    // Rounded, because the size of some file systems varies, and each change makes a new cluster
+    // map.
+    long capacityBytes =
+        new BigDecimal(folder.toFile().getTotalSpace(), new MathContext(2)).longValue();
+    return new Drive(
+        found.folder(),
+        found.mountPoint(),
+        found.device(),
+        found.serial(),
+        DeviceClass.of(folder),
+        capacityBytes);
   }
 
   /** One line of {@code mountinfo}. */
