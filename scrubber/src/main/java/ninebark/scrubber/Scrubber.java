@@ -141,7 +141,9 @@ public record Scrubber(
             clock,
             opened.journal()::append,
             opened.memory(),
-            () -> new StatisticsCollector.Readings(scrub.damageCount(), repair.totals()));
+            () ->
+                new StatisticsCollector.Readings(
+                    scrub.damageCount(), repair.totals(), repair.rebuilds()));
     journalContent.repair = Optional.of(repair);
     journalContent.scrub = Optional.of(scrub);
     journalContent.check = Optional.of(check);

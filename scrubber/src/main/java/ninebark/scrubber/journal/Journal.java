@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.DiskFiles;
 import org.slf4j.Logger;
@@ -53,7 +55,8 @@ public final class Journal implements AutoCloseable {
       Optional<CheckProgress> check,
       Optional<CheckProgress> finishedCheck,
       Optional<FailureStatistics> failureStatistics,
-      Map<DiskId, OfflineDisk> offline) {}
+      Map<DiskId, OfflineDisk> offline,
+      Map<DeviceClass, MeasuredRebuild> rebuilds) {}
 
   private final DiskFiles files;
   private final UUID cluster;
@@ -170,6 +173,7 @@ public final class Journal implements AutoCloseable {
     Optional<CheckProgress> finishedCheck = Optional.empty();
     Optional<FailureStatistics> failureStatistics = Optional.empty();
     Map<DiskId, OfflineDisk> offline = new HashMap<>();
+    Map<DeviceClass, MeasuredRebuild> rebuilds = new EnumMap<>(DeviceClass.class);
     var record = JournalFormat.decode(bytes, bytes.position());
     while (record.isPresent()) {
       switch (record.get()) {
@@ -187,11 +191,12 @@ public final class Journal implements AutoCloseable {
         case JournalRecord.Statistics(var all) -> failureStatistics = Optional.of(all);
         case JournalRecord.Offline(var offlineDisk) -> offline.put(offlineDisk.disk(), offlineDisk);
         case JournalRecord.Online(var disk) -> offline.remove(disk);
+        case JournalRecord.Rebuilt(var rebuild) -> rebuilds.put(rebuild.deviceClass(), rebuild);
       }
       record = JournalFormat.decode(bytes, bytes.position());
     }
     return new Memory(
-        losses, scrubs, parity, paused, check, finishedCheck, failureStatistics, offline);
+        losses, scrubs, parity, paused, check, finishedCheck, failureStatistics, offline, rebuilds);
   }
 
   /**

@@ -2,6 +2,7 @@ package ninebark.scrubber.journal;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
@@ -13,6 +14,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.file.DeviceClass;
 
 /**
  * The file {@code scrubber/journal} of a data folder: a header, then records without gaps. Numbers
@@ -44,6 +46,7 @@ import ninebark.storagenode.StripeId;
  *             repairs, their wait, their duration; all times in milliseconds
  *  8 offline  disk (16), since (8), counted (1)
  *  9 online   disk (16)
+ * 10 rebuilt  hard disk (1), bytes (8), milliseconds (8)
  *
  *  position   0 at the end
  *             1 the index, from the beginning of a partition: partition (8)
@@ -77,6 +80,7 @@ public final class JournalFormat {
   private static final int STATISTICS = 7;
   private static final int OFFLINE = 8;
   private static final int ONLINE = 9;
+  private static final int REBUILT = 10;
 
   private static final int HAS_ENDED = 1;
   private static final int HAS_PREVIOUS = 2;
@@ -167,6 +171,11 @@ public final class JournalFormat {
             put(out, disk);
             yield ONLINE;
           }
+          case JournalRecord.Rebuilt(var rebuild) -> {
+            out.put((byte) (rebuild.deviceClass() == DeviceClass.HDD ? 1 : 0));
+            out.putLong(rebuild.bytes()).putLong(rebuild.time().toMillis());
+            yield REBUILT;
+          }
         };
     int payload = out.position() - start - 2;
     out.put(start, (byte) kind).put(start + 1, (byte) payload);
@@ -209,9 +218,15 @@ public final class JournalFormat {
               new JournalRecord.Offline(
                   new OfflineDisk(disk(in), Instant.ofEpochMilli(in.getLong()), in.get() != 0));
           case ONLINE -> new JournalRecord.Online(disk(in));
+          case REBUILT ->
+              new JournalRecord.Rebuilt(
+                  new MeasuredRebuild(
+                      in.get() != 0 ? DeviceClass.HDD : DeviceClass.FLASH,
+                      in.getLong(),
+                      Duration.ofMillis(in.getLong())));
           default ->
               throw new IllegalStateException(
-                  "journal record: found kind " + kind + ", expected 1 to 9");
+                  "journal record: found kind " + kind + ", expected 1 to 10");
         };
     in.position(start + 2 + payload + 4);
     return Optional.of(record);

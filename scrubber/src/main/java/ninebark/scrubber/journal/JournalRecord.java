@@ -33,4 +33,7 @@ public sealed interface JournalRecord {
   record Offline(OfflineDisk offlineDisk) implements JournalRecord {}
 
   record Online(DiskId disk) implements JournalRecord {}
+
+  /** The last measured rebuild; replaces earlier ones of its device class. */
+  record Rebuilt(MeasuredRebuild rebuild) implements JournalRecord {}
 }

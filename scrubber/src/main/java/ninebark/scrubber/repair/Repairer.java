@@ -24,6 +24,7 @@ import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.journal.JournalRecord;
+import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.ClusterMap;
@@ -116,6 +117,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private boolean codecWasAwaited;
   private final Map<Long, Thread> repairs = new ConcurrentHashMap<>();
   private final RepairTally tally = new RepairTally();
+  private final RebuildMeter rebuilds = new RebuildMeter();
   private final LongAdder repairCount = new LongAdder();
   private final LongAdder waitMillis = new LongAdder();
   private final LongAdder repairMillis = new LongAdder();
@@ -241,6 +243,11 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
 
   public Totals totals() {
     return new Totals(repairCount.sum(), waitMillis.sum(), repairMillis.sum());
+  }
+
+  /** Returns the last measured rebuild of each device class since the start. */
+  public List<MeasuredRebuild> rebuilds() {
+    return rebuilds.measured();
   }
 
   private <T> T locked(Supplier<T> reading) {
@@ -416,6 +423,22 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
         ShardSet.EMPTY, ShardSet.EMPTY, ShardSet.EMPTY, Optional.of(why), RepairOutcome.Work.NONE);
   }
 
+  /** Counts one shard of a stripe: two disks that are rebuilt together are not twice as fast. */
+  private void measureRebuild(PlannedRepair plan, RepairOutcome.Work work, Duration took) {
+    long now = System.nanoTime();
+    plan.targets().common(plan.group().missing().unverifiedShards()).stream()
+        .mapToObj(plan.group().disks()::get)
+        .findFirst()
+        .flatMap(map.get()::location)
+        .ifPresent(
+            target ->
+                rebuilds.add(
+                    target.drive().deviceClass(),
+                    work.writtenBytes() / work.repairedCount(),
+                    now - took.toNanos(),
+                    now));
+  }
+
   private void note(PlannedRepair plan, RepairOutcome outcome, Duration took) {
     switch (outcome) {
       case RepairOutcome.Unreferenced() ->
@@ -437,6 +460,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
           repairMillis.add(took.toMillis());
           LOG.debug("stripe {}: shards {} are intact", plan.loss().stripe(), attempted.intact());
           tally.add(work);
+          measureRebuild(plan, work, took);
         }
         attempted
             .problem()

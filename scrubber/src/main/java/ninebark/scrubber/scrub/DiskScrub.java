@@ -13,6 +13,7 @@ import java.util.function.Function;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairRequests;
+import ninebark.scrubber.throttle.BackgroundThrottle;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
@@ -25,6 +26,7 @@ import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
+import ninebark.storagenode.file.DiskFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,8 +44,14 @@ final class DiskScrub implements Worker.Owner {
   /** Number of shards that are listed at once. */
   private static final int PAGE = 256;
 
-  /** Number of bytes that are read at once: some blocks, each of which has a checksum. */
-  private static final int BUFFER_BYTES = 256 << 10;
+  /** Most bytes of one read. A hard disk transfers them in a few times the duration of a seek. */
+  private static final int MAX_READ_BYTES = 5 << 20;
+
+  /** Size of the first buffer, which grows with the shards. */
+  private static final int MIN_BUFFER_BYTES = 256 << 10;
+
+  /** Largest share of a disk's time while clients are busy, also for a pass that is late. */
+  private static final int BUSY_SHARE_PERCENT = 33;
 
   /** Time until the next attempt while the scrub must wait. */
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
@@ -64,6 +72,8 @@ final class DiskScrub implements Worker.Owner {
   private final RepairRequests repairs;
   private final InstantSource clock;
   private final ScrubMetrics.OfDisk metrics;
+  private final ScrubSpeed speed = new ScrubSpeed();
+  private MemorySegment buffer = MemorySegment.NULL;
   private volatile ScrubProgress progress;
   private volatile boolean isRequested;
   private volatile double bytesPerSecond;
@@ -132,9 +142,13 @@ final class DiskScrub implements Worker.Owner {
     return disks.apply(id).map(disk -> disk.status().liveBytes()).orElse(0L);
   }
 
+  /** Returns the time that a pass needs, if the disk is too slow for its interval. */
+  Optional<Duration> slowPass(long heldBytes) {
+    return speed.slowPass(heldBytes, interval);
+  }
+
   void run() {
-    try (var memory = Arena.ofShared()) {
-      var buffer = memory.allocate(BUFFER_BYTES, 64);
+    try {
       control.await(startDelay);
       while (!control.isClosed()) {
         applyStart();
@@ -142,7 +156,7 @@ final class DiskScrub implements Worker.Owner {
           control.await(RETRY_INTERVAL);
         } else if (progress.isDone()) {
           waitForNextPass();
-        } else if (!rounds.attempt(() -> checkPage(buffer))) {
+        } else if (!rounds.attempt(this::checkPage)) {
           control.await(RETRY_INTERVAL);
         }
       }
@@ -180,7 +194,7 @@ final class DiskScrub implements Worker.Owner {
   }
 
   /** Checks one page of shards, or ends one half of the pass. */
-  private void checkPage(MemorySegment buffer) throws IOException, InterruptedException {
+  private void checkPage() throws IOException, InterruptedException {
     var disk = disks.apply(id);
     if (disk.isEmpty()) {
       return;
@@ -193,7 +207,7 @@ final class DiskScrub implements Worker.Owner {
         finish();
         return;
       }
-      if (!check(disk.get(), shard, buffer) || control.isClosed()) {
+      if (!check(disk.get(), shard) || control.isClosed()) {
         return;
       }
     }
@@ -217,19 +231,21 @@ final class DiskScrub implements Worker.Owner {
    *
    * @return false if the pass must stop here, because of the disk or an operator's command
    */
-  private boolean check(ShardDisk disk, StoredShard shard, MemorySegment buffer)
+  private boolean check(ShardDisk disk, StoredShard shard)
       throws IOException, InterruptedException {
     long damage = 0;
     try {
-      for (int offset = 0; offset < shard.shardBytes(); offset += BUFFER_BYTES) {
+      for (int offset = 0; offset < shard.shardBytes(); offset += MAX_READ_BYTES) {
         if (mustWait() || control.starts() != startsSeen) {
           return false;
         }
-        int bytes = Math.min(BUFFER_BYTES, shard.shardBytes() - offset);
+        int bytes = Math.min(MAX_READ_BYTES, shard.shardBytes() - offset);
         long began = System.nanoTime();
-        disk.read(shard.key(), offset, buffer.asSlice(0, bytes));
+        disk.read(shard.key(), offset, buffer(bytes));
         metrics.bytes.increment(bytes);
-        throttle(bytes, began);
+        var shortest = withRest(began);
+        speed.add(bytes, shortest);
+        throttle(bytes, began, shortest);
       }
     } catch (ShardMissingException _) {
       // The shard was erased after it was listed.
@@ -247,13 +263,33 @@ final class DiskScrub implements Worker.Owner {
     return true;
   }
 
+  private MemorySegment buffer(int bytes) {
+    if (buffer.byteSize() < bytes) {
+      buffer =
+          Arena.ofAuto()
+              .allocate(
+                  Math.clamp(2L * bytes, MIN_BUFFER_BYTES, MAX_READ_BYTES), DiskFile.PAGE_BYTES);
+    }
+    return buffer.asSlice(0, bytes);
+  }
+
+  /** Returns the time of a read that has just ended, with the pause that busy clients get. */
+  private Duration withRest(long beganNanos) {
+    long tookNanos = System.nanoTime() - beganNanos;
+    int share = !isRequested && clientsAreBusy.getAsBoolean() ? BUSY_SHARE_PERCENT : 100;
+    return Duration.ofNanos(tookNanos + BackgroundThrottle.restNanos(tookNanos, share));
+  }
+
   /** Waits as long as the read rate demands, which may change meanwhile. */
-  private void throttle(long bytes, long beganNanos) throws InterruptedException {
+  private void throttle(long bytes, long beganNanos, Duration shortest)
+      throws InterruptedException {
     while (!control.isClosed() && control.starts() == startsSeen) {
       boolean busy = !isRequested && clientsAreBusy.getAsBoolean();
-      bytesPerSecond = rate.bytesPerSecond(progress, storedBytes, interval, clock.instant(), busy);
+      var forShards = interval.multipliedBy(ScrubSpeed.SHARDS_PERCENT).dividedBy(100);
+      bytesPerSecond = rate.bytesPerSecond(progress, storedBytes, forShards, clock.instant(), busy);
       var due = ScrubRate.due(bytes, bytesPerSecond);
-      var left = due.minusNanos(System.nanoTime() - beganNanos);
+      var left =
+          (due.compareTo(shortest) > 0 ? due : shortest).minusNanos(System.nanoTime() - beganNanos);
       if (!left.isPositive()) {
         return;
       }
@@ -273,7 +309,7 @@ final class DiskScrub implements Worker.Owner {
         long began = System.nanoTime();
         var one = inspector.get().inspectContainer(container);
         found = found.plus(one);
-        throttle(one.bytes(), began);
+        throttle(one.bytes(), began, withRest(began));
       }
       metrics.damaged.add(found.damageCount());
       metrics.repaired.increment(found.repairedCount());

@@ -51,7 +51,7 @@ public record ScrubConfig(
   }
 
   /** Returns the time in which all shards of a disk are read. */
-  Duration interval(DeviceClass deviceClass) {
+  public Duration interval(DeviceClass deviceClass) {
     return switch (deviceClass) {
       case FLASH -> flashInterval;
       case HDD -> hddInterval;

@@ -52,6 +52,11 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
+  /**
+   * The state of one disk's scrub.
+   *
+   * @param slowPass the time that a pass needs, if the disk is too slow for its interval
+   */
   public record DiskProgress(
       DiskId disk,
       String az,
@@ -65,7 +70,8 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
       double bytesPerSecond,
       Instant began,
       Instant finish,
-      Instant oldestUnverified) {}
+      Instant oldestUnverified,
+      Optional<Duration> slowPass) {}
 
   /**
    * The state of scrubbing.
@@ -250,7 +256,8 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
         scrub.bytesPerSecond(),
         progress.began(),
         progress.ended().orElseGet(() -> ScrubRate.finish(progress, storedBytes, rate, now)),
-        progress.oldestUnverified(storedBytes));
+        progress.oldestUnverified(storedBytes),
+        scrub.slowPass(storedBytes));
   }
 
   /** Returns everything that a rewritten journal must keep. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.stream.Collectors;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.JournalRecord;
+import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.scrubber.journal.OfflineDisk;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.storagenode.ClusterMap;
@@ -25,6 +27,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.file.DeviceClass;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,12 +66,14 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
           });
 
   private final Map<DiskId, OfflineDisk> offline = new HashMap<>();
+  private final Map<DeviceClass, MeasuredRebuild> rebuilds = new EnumMap<>(DeviceClass.class);
   private FailureStatistics failureStatistics;
   private Instant updatedAt;
   private Readings last;
 
   /** Totals since the start of the process. */
-  public record Readings(long damageCount, Repairer.Totals repairs) {}
+  public record Readings(
+      long damageCount, Repairer.Totals repairs, List<MeasuredRebuild> rebuilds) {}
 
   /**
    * @param shardCount returns how many shards the disks hold, by the last consistency check
@@ -95,6 +100,7 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
     failureStatistics =
         memory.failureStatistics().orElseGet(() -> FailureStatistics.none(clock.instant()));
     offline.putAll(memory.offline());
+    rebuilds.putAll(memory.rebuilds());
     updatedAt = clock.instant();
     last = readings.get();
   }
@@ -107,10 +113,16 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
     return failureStatistics;
   }
 
+  /** Returns the last measured rebuild of each device class that had one. */
+  public synchronized Map<DeviceClass, MeasuredRebuild> rebuilds() {
+    return Map.copyOf(rebuilds);
+  }
+
   /** Returns everything that a rewritten journal must keep. */
   public synchronized List<JournalRecord> records() {
     List<JournalRecord> records = new ArrayList<>();
     records.add(new JournalRecord.Statistics(failureStatistics));
+    rebuilds.values().forEach(rebuild -> records.add(new JournalRecord.Rebuilt(rebuild)));
     offline.values().forEach(offlineDisk -> records.add(new JournalRecord.Offline(offlineDisk)));
     return records;
   }
@@ -174,6 +186,11 @@ public final class StatisticsCollector implements Worker.Owner, AutoCloseable {
     }
     var previous = last;
     last = readings.get();
+    for (var rebuild : last.rebuilds) {
+      if (!rebuild.equals(rebuilds.put(rebuild.deviceClass(), rebuild))) {
+        records.add(new JournalRecord.Rebuilt(rebuild));
+      }
+    }
     failureStatistics =
         failureStatistics.plus(
             new FailureStatistics(

@@ -88,6 +88,7 @@ final class SimulatedStore {
             noted,
             notedBefore,
             Optional.empty(),
+            Map.of(),
             Map.of());
     var config =
         new ScrubConfig(

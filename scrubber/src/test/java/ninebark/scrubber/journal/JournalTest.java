@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.RealDiskFiles;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,6 +80,8 @@ class JournalTest {
     records.add(new JournalRecord.Offline(new OfflineDisk(disk, Instant.ofEpochMilli(55), true)));
     records.add(new JournalRecord.Online(disk));
     records.add(new JournalRecord.Offline(new OfflineDisk(disk, Instant.ofEpochMilli(66), false)));
+    records.add(
+        new JournalRecord.Rebuilt(new MeasuredRebuild(DeviceClass.HDD, 44, Duration.ofMillis(33))));
     return records;
   }
 
@@ -123,6 +127,7 @@ class JournalTest {
     Optional<CheckProgress> finished = Optional.empty();
     Optional<FailureStatistics> failureStatistics = Optional.empty();
     Map<DiskId, OfflineDisk> offline = new LinkedHashMap<>();
+    Map<DeviceClass, MeasuredRebuild> rebuilds = new LinkedHashMap<>();
     for (var record : records) {
       switch (record) {
         case JournalRecord.Lost(var loss) -> losses.put(loss.stripe(), loss);
@@ -139,10 +144,11 @@ class JournalTest {
         case JournalRecord.Statistics(var all) -> failureStatistics = Optional.of(all);
         case JournalRecord.Offline(var offlineDisk) -> offline.put(offlineDisk.disk(), offlineDisk);
         case JournalRecord.Online(var disk) -> offline.remove(disk);
+        case JournalRecord.Rebuilt(var rebuild) -> rebuilds.put(rebuild.deviceClass(), rebuild);
       }
     }
     return new Journal.Memory(
-        losses, scrubs, parity, paused, check, finished, failureStatistics, offline);
+        losses, scrubs, parity, paused, check, finished, failureStatistics, offline, rebuilds);
   }
 
   private Journal.Memory reopen() throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -102,5 +103,30 @@ class ScrubRateTest {
     bytes.set(5_500);
     nanos.set(2_000_000_000L);
     assertThat(load.isBusy()).isFalse();
+  }
+
+  @Test
+  void a_drive_of_30_tb_is_read_above_the_configured_rate_to_keep_its_interval() {
+    var config = ScrubConfig.DEFAULT;
+    var begun = ScrubProgress.first(new DiskId(new UUID(0, 1)), Instant.EPOCH);
+    for (boolean isBusy : List.of(false, true)) {
+      double speed =
+          new ScrubRate(config.maxBytesPerSecond())
+              .bytesPerSecond(begun, (long) 30e12, config.hddInterval(), Instant.EPOCH, isBusy);
+      assertThat(ScrubRate.finish(begun, (long) 30e12, speed, Instant.EPOCH))
+          .isBeforeOrEqualTo(Instant.EPOCH.plus(config.hddInterval()));
+    }
+  }
+
+  @Test
+  void a_drive_that_is_too_slow_for_its_interval_is_known_after_an_hour() {
+    var speed = new ScrubSpeed();
+    var interval = Duration.ofDays(14);
+    speed.add(1800 * 10_000_000L, Duration.ofMinutes(30));
+    assertThat(speed.slowPass((long) 30e12, interval)).isEmpty();
+    speed.add(1800 * 10_000_000L, Duration.ofMinutes(30));
+    assertThat(speed.slowPass((long) 30e12, interval)).contains(Duration.ofSeconds(3_750_000));
+    speed.add(3600 * 40_000_000L, Duration.ofHours(1));
+    assertThat(speed.slowPass((long) 30e12, interval)).isEmpty();
   }
 }

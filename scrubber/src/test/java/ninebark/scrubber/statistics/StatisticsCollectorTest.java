@@ -7,15 +7,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import ninebark.erasure.Scheme;
 import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.scrubber.journal.Journal;
+import ninebark.scrubber.journal.JournalRecord;
+import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.RealDiskFiles;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,7 +35,7 @@ class StatisticsCollectorTest {
   private Instant now = Instant.parse("2026-11-21T00:00:00Z");
   private ClusterMap map = cluster.map;
   private static final StatisticsCollector.Readings NONE =
-      new StatisticsCollector.Readings(0, new Repairer.Totals(0, 0, 0));
+      new StatisticsCollector.Readings(0, new Repairer.Totals(0, 0, 0), List.of());
   private StatisticsCollector.Readings readings = NONE;
   private Journal journal;
   private StatisticsCollector monitor;
@@ -128,7 +132,8 @@ class StatisticsCollectorTest {
   @Test
   void repairs_and_damage_add_up_over_restarts() throws IOException {
     for (int life = 0; life < 2; life++) {
-      readings = new StatisticsCollector.Readings(3, new Repairer.Totals(1, 30_000, 10_000));
+      readings =
+          new StatisticsCollector.Readings(3, new Repairer.Totals(1, 30_000, 10_000), List.of());
       minutes(1);
       restart();
     }
@@ -152,5 +157,16 @@ class StatisticsCollectorTest {
     assertThat(minutes(1).diskMillis()).isZero();
     now = now.minus(Duration.ofDays(8000));
     assertThat(minutes(2).diskMillis()).isEqualTo(DISKS * 60_000L);
+  }
+
+  @Test
+  void a_measured_rebuild_survives_a_restart() throws IOException {
+    var rebuild = new MeasuredRebuild(DeviceClass.HDD, 1L << 40, Duration.ofHours(3));
+    readings = new StatisticsCollector.Readings(0, NONE.repairs(), List.of(rebuild));
+    minutes(1);
+    restart();
+    minutes(1);
+    assertThat(monitor.rebuilds()).isEqualTo(Map.of(DeviceClass.HDD, rebuild));
+    assertThat(monitor.records()).contains(new JournalRecord.Rebuilt(rebuild));
   }
 }

@@ -1,0 +1,14 @@
+package ninebark.scrubber.journal;
+
+import java.time.Duration;
+import ninebark.storagenode.file.DeviceClass;
+
+/**
+ * The bytes that a rebuild wrote to drives of one kind, and the time that this took, pauses
+ * included.
+ */
+public record MeasuredRebuild(DeviceClass deviceClass, long bytes, Duration time) {
+  public double bytesPerSecond() {
+    return bytes * 1000.0 / time.toMillis();
+  }
+}
