@@ -150,7 +150,7 @@ scrub:
   flash-interval: 7 d
   # Time in which all data of a hard disk is read.
   hdd-interval: 14 d
-  # Maximum bytes read from one disk in a second.
+  # Maximum bytes read from one disk in a second, unless its interval needs more.
   max-bytes-per-second: 16 MiB
   # Time between two consistency checks, which compare the index with the disks.
   check-interval: 6 h
@@ -166,8 +166,11 @@ rebalance:
 durability:
   # Annual failure rate of disks, until the store has measured its own.
   assumed-afr-percent: 1.6
-  # Nines of durability per year that a storage class must have; below them there is a warning.
-  goal-nines: {STANDARD: 9}
+  # Time until a new drive is in the place of a failed one; it counts where other disks cannot take over.
+  # One day needs a spare drive on the shelf: if you order drives when they fail, set a week.
+  replacement-time: 1 d
+  # Nines of durability per year for which codes are chosen; a class that is not named has the goal of STANDARD.
+  goal-nines: {STANDARD: 11}
 
 # ---- Log and traces ----
 

@@ -202,8 +202,8 @@ final class StoreAdmin {
         buckets,
         config.stripes().stripeBytes(),
         config.repair().grace(),
-        config.scrub().flashInterval(),
-        disk -> data.disks.disk(disk).filter(data.map.get()::isIntact).isEmpty(),
+        config.scrub(),
+        data.disks,
         this::indexCopies,
         config.snapshots().interval(),
         data.nodes.isPresent(),
@@ -253,6 +253,7 @@ final class StoreAdmin {
             partitions.<Supplier<List<PartitionList.Row>>>map(all -> all::newest).orElse(List::of),
             () -> s3.certificates.map(ServerCertificates::validUntil),
             this::keyStatus,
+            durability::status,
             s3.audit::failure,
             () -> s3.auditCopies.stream().flatMap(copy -> copy.failure().stream()).toList(),
             () ->

@@ -55,11 +55,15 @@ final class Replacement {
   }
 
   int run() throws IOException, InterruptedException {
-    var old = disk(status());
+    var before = status();
+    var old = disk(before);
     if (old.restoration().isPresent()) {
       print("The drive was replaced. Its data is being restored.");
       return awaitRestoration();
     }
+    print(
+        "A drive of this store takes about %s to rebuild."
+            .formatted(Amounts.span(Duration.ofSeconds(before.rebuildSeconds()))));
     if (old.state() == DiskState.UP
         && !isConfirmed
         && !Terminal.confirms(

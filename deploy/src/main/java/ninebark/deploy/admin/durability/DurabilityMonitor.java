@@ -7,11 +7,15 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.status.DurabilityStatus;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.erasure.durability.Nines;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -19,8 +23,9 @@ import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.scrubber.Scrubber;
+import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.ClusterMap;
-import ninebark.storagenode.DiskId;
+import ninebark.storagenode.Disks;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
@@ -55,14 +60,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   /** Results of the last minute: computing them for each metric would take most of a scrape. */
   private volatile List<LiveClaims.ClassClaim> recent = List.of();
 
+  private volatile Optional<DurabilityStatus> status = Optional.empty();
+
   /**
    * @param scrubber supplies the failure statistics
    * @param stripeBytes the maximum size of a stripe
    * @param grace the time after which an offline disk counts as failed
-   * @param scrubInterval the time within which all data is read; if scrubbing is late, the actual
-   *     time counts
-   * @param isAbsent returns true if a disk cannot be read, or has lost the data that the map
-   *     expects
+   * @param scrub the time within which all data is read; if scrubbing is late, the actual time
+   *     counts
    * @param indexCopies returns the number of disks that hold the index
    * @param snapshotInterval the time between snapshots of the index
    * @param hasAzs false if all disks are in one machine
@@ -76,8 +81,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       AllBuckets buckets,
       long stripeBytes,
       Duration grace,
-      Duration scrubInterval,
-      Predicate<DiskId> isAbsent,
+      ScrubConfig scrub,
+      Disks disks,
       IntSupplier indexCopies,
       Duration snapshotInterval,
       boolean hasAzs,
@@ -88,14 +93,18 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
             new LiveClaims.Snapshot(
                 map.get(),
                 scrubber.statistics().failureStatistics(),
+                Rebuilds.of(map.get(), disks::status, scrubber.statistics().rebuilds()),
                 grace,
                 scrubber.scrub().status().disks().stream()
-                    .map(disk -> Duration.between(disk.oldestUnverified(), clock.instant()))
-                    .filter(age -> age.compareTo(scrubInterval) > 0)
+                    .flatMap(
+                        disk ->
+                            Stream.of(
+                                scrub.interval(disks.deviceClass(disk.disk())),
+                                Duration.between(disk.oldestUnverified(), clock.instant())))
                     .max(Duration::compareTo)
-                    .orElse(scrubInterval),
+                    .orElse(scrub.longestInterval()),
                 scrubber.repair().status().openByRemainingRedundancy(),
-                isAbsent,
+                disk -> disks.disk(disk).filter(map.get()::isIntact).isEmpty(),
                 indexCopies.getAsInt(),
                 snapshotInterval,
                 hasAzs),
@@ -132,7 +141,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
               one -> one.ninesWithAzLoss().map(Nines::value).orElse(Double.NaN))
           .description("Durability in nines, with the assumed loss of AZs")
           .register(meters);
-      gauge("ninebark.durability.goal.nines", only, one -> one.goal().orElse(0.0))
+      gauge("ninebark.durability.goal.nines", only, one -> one.goal())
           .description("Nines that the configuration demands of the storage class")
           .register(meters);
       gauge("ninebark.durability.below.goal", only, one -> one.isBelowGoal() ? 1 : 0)
@@ -165,8 +174,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
 
   /** Logs each storage class that falls below its goal or reaches it again. */
   void checkGoals() {
-    recent = claims(snapshot.get());
+    var now = snapshot.get();
+    recent = claims(now);
+    status = Optional.of(summary(now, recent));
     for (var one : recent) {
+      // Other classes without a goal of their own would repeat the line of STANDARD.
+      if (!config.goalNines().containsKey(one.name())) {
+        continue;
+      }
       var nines = one.nines();
       if (one.isBelowGoal() && belowGoal.add(one.name())) {
         LOG.warn(
@@ -174,7 +189,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
                 + " durability --live'",
             one.name(),
             nines,
-            one.goal().orElseThrow());
+            one.goal());
       } else if (!one.isBelowGoal() && belowGoal.remove(one.name())) {
         LOG.info("storage class {} has its goal of durability again, {} nines", one.name(), nines);
       }
@@ -192,17 +207,57 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
     return LiveClaims.of(seen, classes, config);
   }
 
+  /** Returns the results of the last minute for {@code status}. */
+  public DurabilityStatus status() {
+    return status.orElseGet(() -> summary(snapshot.get(), recent()));
+  }
+
+  private DurabilityStatus summary(LiveClaims.Snapshot now, List<LiveClaims.ClassClaim> claims) {
+    // No change of schemes helps a store on one drive, which has a finding of its own.
+    var alike =
+        claims.stream()
+            .filter(one -> now.indexCopies() > 0 && one.complete().nines().value() < one.goal())
+            .collect(
+                Collectors.groupingBy(
+                    one -> List.of(one.complete(), one.goal()),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    List<DurabilityStatus.Shortfall> below = new ArrayList<>();
+    for (var same : alike.values()) {
+      var one = same.getFirst();
+      var names =
+          same.size() > 1 && same.size() == claims.size()
+              ? "all storage classes"
+              : same.stream().map(LiveClaims.ClassClaim::name).collect(Collectors.joining(", "));
+      new GoalAdvice(now, one, config)
+          .text()
+          .ifPresent(
+              advice ->
+                  below.add(
+                      new DurabilityStatus.Shortfall(
+                          names, one.complete().nines(), new Nines(one.goal()), advice)));
+    }
+    return new DurabilityStatus(now.rebuilds().longest(), below);
+  }
+
   /** Returns the durability of a storage class in one sentence. */
   public String sentence(String storageClass) {
-    return recent().stream()
+    var now = snapshot.get();
+    var one = claim(now, storageClass);
+    return "%s has a durability of %s nines per object and year, %s with full drives%s."
+        .formatted(
+            storageClass,
+            one.nines(),
+            claim(now.whenFull(), storageClass).nines(),
+            new GoalAdvice(now, one, config)
+                .text()
+                .map(advice -> "; for more, " + advice)
+                .orElse(""));
+  }
+
+  private LiveClaims.ClassClaim claim(LiveClaims.Snapshot seen, String storageClass) {
+    return claims(seen).stream()
         .filter(one -> one.name().equals(storageClass))
-        .map(
-            one ->
-                "%s has a durability of %s nines per object and year%s."
-                    .formatted(
-                        storageClass,
-                        one.nines(),
-                        one.advice().map(advice -> "; " + advice).orElse("")))
         .findFirst()
         .orElseThrow();
   }
@@ -217,8 +272,9 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
     }
     return LiveView.of(
         now,
-        config.assumedAfrPercent(),
+        config,
         claims,
+        claims(now.whenFull()),
         LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
   }
 

@@ -14,6 +14,9 @@ final class LabAddress {
   /** Returns the part of the address after {@code #}. It describes complete stripes. */
   static String of(LiveClaims.Snapshot snapshot, LiveClaims.ClassClaim one) {
     var assumptions = one.longTerm().claim().assumptions();
+    // The page has one time to repair: that of the scheme that decides the nines.
+    var year = one.complete();
+    var deciding = year.longTermLoss() > year.loss() / 2 ? one.longTerm() : one.first();
     var settings =
         new StringJoiner("&")
             .add("view=nines")
@@ -21,7 +24,7 @@ final class LabAddress {
             .add("first-day=" + scheme(one.first()))
             .add("index-copies=" + snapshot.indexCopies())
             .add("afr=" + number(assumptions.disks().percent()))
-            .add("repair=" + time(assumptions.meanTimeToRepair()))
+            .add("repair=" + time(deciding.missingTime().total()))
             .add("corruption=" + number(assumptions.latent().perShard().perYear()))
             .add("scrub=" + time(assumptions.latent().scrubInterval()))
             .add("corruption-repair=" + time(assumptions.latent().repair()))

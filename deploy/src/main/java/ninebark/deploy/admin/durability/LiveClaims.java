@@ -10,7 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import ninebark.deploy.setup.config.DurabilityConfig;
-import ninebark.erasure.Scheme;
+import ninebark.deploy.setup.plan.MissingTime;
+import ninebark.deploy.setup.plan.SchemeChoice;
 import ninebark.erasure.durability.Assumptions;
 import ninebark.erasure.durability.AzLayout;
 import ninebark.erasure.durability.AzLoss;
@@ -39,16 +40,9 @@ import ninebark.storagenode.placement.Verification;
  * are combined with assumptions, which have less weight the longer the cluster runs. Pure.
  */
 final class LiveClaims {
-  private static final double ELEVEN_NINES = 11;
 
   /** Weight of the assumed disk failures: after as many measured years, both count the same. */
   static final double ASSUMED_DISK_YEARS = 100;
-
-  /** Time from the failure of a disk to its replacement, as long as no disk has failed. */
-  static final Duration ASSUMED_ABSENCE = Duration.ofHours(6);
-
-  /** Silent corruptions of one shard. */
-  static final double ASSUMED_CORRUPTIONS_PER_SHARD_YEAR = 1e-4;
 
   /** Weight of the assumed corruptions. */
   static final double ASSUMED_SHARD_YEARS = 1e5;
@@ -76,13 +70,32 @@ final class LiveClaims {
   record Snapshot(
       ClusterMap map,
       FailureStatistics statistics,
+      Rebuilds rebuilds,
       Duration grace,
       Duration scrubInterval,
       Map<Integer, Integer> waitingByRemainingRedundancy,
       Predicate<DiskId> isAbsent,
       int indexCopies,
       Duration snapshotInterval,
-      boolean hasAzs) {}
+      boolean hasAzs) {
+    Snapshot whenFull() {
+      return with(rebuilds.whenFull());
+    }
+
+    Snapshot with(Rebuilds other) {
+      return new Snapshot(
+          map,
+          statistics,
+          other,
+          grace,
+          scrubInterval,
+          waitingByRemainingRedundancy,
+          isAbsent,
+          indexCopies,
+          snapshotInterval,
+          hasAzs);
+    }
+  }
 
   /**
    * The durability of one encoding.
@@ -93,6 +106,8 @@ final class LiveClaims {
    * @param withAzLoss the claim if AZs can be destroyed too; empty if the layout is unknown
    */
   record Encoding(
+      StripeKind kind,
+      MissingTime missingTime,
       Claim claim,
       double lossPerYear,
       int missingShards,
@@ -108,11 +123,7 @@ final class LiveClaims {
    * @param goal the nines that the configuration demands
    */
   record ClassClaim(
-      String name,
-      Encoding first,
-      Encoding longTerm,
-      double indexLossPerYear,
-      Optional<Double> goal) {
+      String name, Encoding first, Encoding longTerm, double indexLossPerYear, double goal) {
     /**
      * Returns the durability in the first year of an object of one stripe, with the redundancy of
      * the weakest one now.
@@ -138,21 +149,12 @@ final class LiveClaims {
     }
 
     boolean isBelowGoal() {
-      return goal.filter(demanded -> nines().value() < demanded).isPresent();
+      return nines().value() < goal;
     }
 
-    /** Returns what keeps the class from eleven nines; empty if it has them. */
-    Optional<String> advice() {
-      if (nines().value() >= ELEVEN_NINES) {
-        return Optional.empty();
-      }
-      var withoutIndex = Nines.ofYearlyLoss(lossPerYear() - indexLossPerYear);
-      return Optional.of(
-          withoutIndex.value() - nines().value() > 0.1
-              ? "with the index on three drives it would be " + withoutIndex
-              : missingShards() > 0
-                  ? "it rises when all disks hold their data again"
-                  : "with six disks or more, older data gets more parity shards");
+    /** Returns the first year of an object that misses no shard. */
+    FirstYear complete() {
+      return year(first.claim.lossPerStripeYear(), longTerm.claim.lossPerStripeYear());
     }
 
     private FirstYear year(double uploadLoss, double longTermLoss) {
@@ -190,16 +192,32 @@ final class LiveClaims {
 
   static FailureRate damageRate(FailureStatistics statistics) {
     double years = years(statistics.shardMillis());
-    double assumed = ASSUMED_CORRUPTIONS_PER_SHARD_YEAR * ASSUMED_SHARD_YEARS;
+    double assumed = SchemeChoice.ASSUMED_CORRUPTIONS_PER_SHARD_YEAR * ASSUMED_SHARD_YEARS;
     return FailureRate.perYear(
         (statistics.damageCount() + assumed) / (years + ASSUMED_SHARD_YEARS));
   }
 
-  /** Returns the mean time from the failure of a disk to the repair of a shard. */
-  static Duration missingTime(Snapshot snapshot) {
-    var statistics = snapshot.statistics;
-    var absence = statistics.failedDiskCount() == 0 ? ASSUMED_ABSENCE : statistics.meanDowntime();
-    return longer(absence, snapshot.grace).plus(statistics.meanRepair());
+  /** Returns the time from the failure of a disk to the end of its rebuild. */
+  private static MissingTime missingTime(
+      Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+    // Short outages, such as reboots, do not show that new drives arrive sooner.
+    var replacement =
+        longer(config.replacementTime(), snapshot.statistics.meanDowntime().minus(snapshot.grace));
+    return snapshot.rebuilds.holding(kind).missingTime(kind.scheme(), snapshot.grace, replacement);
+  }
+
+  /** Returns the loss per year of a complete stripe. */
+  static double lossPerYear(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+    return claim(snapshot, kind, List.of(), config).lossPerStripeYear();
+  }
+
+  private static double indexLoss(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+    return snapshot.indexCopies == 0
+        ? 0
+        : FirstYear.indexLoss(
+            assumptions(snapshot, kind, Redundancy.rs(1, 0), config),
+            snapshot.indexCopies,
+            snapshot.snapshotInterval);
   }
 
   private static Duration longer(Duration one, Duration other) {
@@ -212,13 +230,7 @@ final class LiveClaims {
 
   /** Returns the claims in the order of the class names. */
   static List<ClassClaim> of(Snapshot snapshot, StorageClasses classes, DurabilityConfig config) {
-    double indexLoss =
-        snapshot.indexCopies == 0
-            ? 0
-            : FirstYear.indexLoss(
-                assumptions(snapshot, Redundancy.rs(1, 0), config),
-                snapshot.indexCopies,
-                snapshot.snapshotInterval);
+
     Map<StripeKind, Encoding> encodings = new HashMap<>();
     List<ClassClaim> claims = new ArrayList<>();
     for (var entry : new TreeMap<>(classes.byName()).entrySet()) {
@@ -228,8 +240,8 @@ final class LiveClaims {
                 entry.getKey(),
                 encodings.computeIfAbsent(kind, one -> encoding(snapshot, one, config)),
                 encodings.computeIfAbsent(longTerm, one -> encoding(snapshot, one, config)),
-                indexLoss,
-                Optional.ofNullable(config.goalNines().get(entry.getKey()))));
+                indexLoss(snapshot, longTerm, config),
+                config.goal(entry.getKey())));
       }
     }
     return claims;
@@ -238,27 +250,30 @@ final class LiveClaims {
   private static Encoding encoding(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
     var groups = snapshot.map.groups(kind);
     var scheme = kind.scheme();
-    var claim = claim(snapshot, scheme, groups, config);
+    var claim = claim(snapshot, kind, groups, config);
     int redundancy =
         groups.stream()
             .mapToInt(group -> Verification.remainingRedundancy(group, snapshot.isAbsent))
             .min()
             .orElse(scheme.m());
     return new Encoding(
+        kind,
+        missingTime(snapshot, kind, config),
         claim,
         redundancy == scheme.m()
             ? claim.lossPerStripeYear()
-            : weakened(snapshot, scheme, redundancy, config),
+            : weakened(snapshot, kind, redundancy, config),
         scheme.m() - redundancy,
         withAzLoss(snapshot, claim),
         groups.size());
   }
 
   private static Claim claim(
-      Snapshot snapshot, Scheme scheme, List<PlacementGroup> groups, DurabilityConfig config) {
+      Snapshot snapshot, StripeKind kind, List<PlacementGroup> groups, DurabilityConfig config) {
+    var scheme = kind.scheme();
     var redundancy = Redundancy.rs(scheme.k(), scheme.m());
     var assumptions =
-        assumptions(snapshot, redundancy, config)
+        assumptions(snapshot, kind, redundancy, config)
             .withFleet(new Fleet(1, 1, Math.max(1, groups.size())));
     var layout =
         snapshot.hasAzs ? weakest(redundancy, groups, snapshot.map) : Optional.<AzLayout>empty();
@@ -266,11 +281,11 @@ final class LiveClaims {
   }
 
   private static Assumptions assumptions(
-      Snapshot snapshot, Redundancy redundancy, DurabilityConfig config) {
+      Snapshot snapshot, StripeKind kind, Redundancy redundancy, DurabilityConfig config) {
     return Assumptions.of(
             redundancy,
             diskRate(snapshot.statistics, config),
-            new RepairTime.Given(missingTime(snapshot)))
+            new RepairTime.Given(missingTime(snapshot, kind, config).total()))
         .withLatent(
             new LatentCorruption(
                 damageRate(snapshot.statistics),
@@ -280,10 +295,12 @@ final class LiveClaims {
 
   /** Returns the loss if the weakest stripe stayed in its current state for a year. */
   private static double weakened(
-      Snapshot snapshot, Scheme scheme, int redundancy, DurabilityConfig config) {
+      Snapshot snapshot, StripeKind kind, int redundancy, DurabilityConfig config) {
+    var scheme = kind.scheme();
     if (redundancy > 0) {
       var left = Redundancy.rs(scheme.k(), redundancy);
-      return Claim.of(assumptions(snapshot, left, config), new ExactChain()).lossPerStripeYear();
+      return Claim.of(assumptions(snapshot, kind, left, config), new ExactChain())
+          .lossPerStripeYear();
     }
     return redundancy < 0
         ? Double.POSITIVE_INFINITY

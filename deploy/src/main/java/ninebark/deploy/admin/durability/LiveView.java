@@ -13,7 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.Nines;
@@ -48,8 +50,10 @@ record LiveView(
 
   /**
    * @param nines the durability per stripe and year in the current state
+   * @param ninesWhenFull the durability of complete stripes when the drives are full
    * @param missingShards shards that the weakest stripe may miss now
-   * @param advice what would raise the nines, if they are fewer than eleven
+   * @param advice the cheapest way to the goal, if the class is below it
+   * @param arithmetic the steps that lead to the nines, now and with full drives, as text
    * @param explanation the claim for complete stripes, with all its inputs, as text
    * @param labSettings the same inputs as the address of the lab's page, after {@code /lab#}
    */
@@ -58,11 +62,13 @@ record LiveView(
       String scheme,
       int groups,
       double nines,
+      double ninesWhenFull,
       int missingShards,
       Optional<Double> ninesWithAzLoss,
-      Optional<Double> goalNines,
+      double goalNines,
       boolean belowGoal,
       Optional<String> advice,
+      String arithmetic,
       String explanation,
       String labSettings) {}
 
@@ -74,39 +80,51 @@ record LiveView(
 
   static LiveView of(
       LiveClaims.Snapshot snapshot,
-      double assumedAfrPercent,
+      DurabilityConfig config,
       List<LiveClaims.ClassClaim> claims,
+      List<LiveClaims.ClassClaim> whenFull,
       Optional<LiveClaims.WorstBucket> worst) {
     return new LiveView(
         snapshot.statistics(),
         new Assumptions(
-            assumedAfrPercent,
+            config.assumedAfrPercent(),
             LiveClaims.ASSUMED_DISK_YEARS,
-            LiveClaims.ASSUMED_ABSENCE.toSeconds(),
+            config.replacementTime().toSeconds(),
             LiveClaims.ASSUMED_AZ_LOSSES_PER_YEAR,
             snapshot.indexCopies(),
             snapshot.snapshotInterval().toSeconds()),
-        claims.stream()
-            .map(
-                one ->
-                    new StorageClass(
-                        one.name(),
-                        both(one, encoding -> label(encoding), ", then "),
-                        one.longTerm().groupCount(),
-                        one.nines().value(),
-                        one.missingShards(),
-                        one.ninesWithAzLoss().map(Nines::value),
-                        one.goal(),
-                        one.isBelowGoal(),
-                        one.advice(),
-                        both(one, encoding -> encoding.claim().explanation(), "\nAfter a day:\n"),
-                        LabAddress.of(snapshot, one)))
+        IntStream.range(0, claims.size())
+            .mapToObj(i -> storageClass(snapshot, config, claims.get(i), whenFull.get(i)))
             .toList(),
         new TreeMap<>(snapshot.waitingByRemainingRedundancy()),
         worst.map(
             one ->
                 new Bucket(
                     one.name(), one.maxStripes(), one.nines().value(), one.stripesPerLoss())));
+  }
+
+  private static StorageClass storageClass(
+      LiveClaims.Snapshot snapshot,
+      DurabilityConfig config,
+      LiveClaims.ClassClaim one,
+      LiveClaims.ClassClaim full) {
+    return new StorageClass(
+        one.name(),
+        both(one, encoding -> label(encoding), ", then "),
+        one.longTerm().groupCount(),
+        one.nines().value(),
+        full.complete().nines().value(),
+        one.missingShards(),
+        one.ninesWithAzLoss().map(Nines::value),
+        one.goal(),
+        one.isBelowGoal(),
+        new GoalAdvice(snapshot, one, config).text(),
+        "Now, "
+            + ClaimArithmetic.of(snapshot, one)
+            + "When full, "
+            + ClaimArithmetic.of(snapshot.whenFull(), full),
+        both(one, encoding -> encoding.claim().explanation(), "\nAfter a day:\n"),
+        LabAddress.of(snapshot, one));
   }
 
   private static String label(LiveClaims.Encoding encoding) {
@@ -129,20 +147,28 @@ record LiveView(
     boolean hasAzs = hasAzs();
     var table =
         hasAzs
-            ? new Table("storage class", "scheme", "nines", "nines with AZ loss", "goal", "state")
-            : new Table("storage class", "scheme", "nines", "goal", "state");
+            ? new Table(
+                "storage class",
+                "scheme",
+                "nines",
+                "when full",
+                "nines with AZ loss",
+                "goal",
+                "state")
+            : new Table("storage class", "scheme", "nines", "when full", "goal", "state");
     alike(one -> List.of(one.scheme, one.nines, one.ninesWithAzLoss, one.missingShards))
         .forEach(
             same -> {
               var one =
                   same.stream()
-                      .max(Comparator.comparingDouble(each -> each.goalNines.orElse(0.0)))
+                      .max(Comparator.comparingDouble(each -> each.goalNines))
                       .orElseThrow();
               var row = new ArrayList<>(List.of(names(same), one.scheme, tenths(one.nines)));
+              row.add(tenths(one.ninesWhenFull));
               if (hasAzs) {
                 row.add(one.ninesWithAzLoss.map(LiveView::tenths).orElse("-"));
               }
-              row.add(one.goalNines.map(LiveView::tenths).orElse("-"));
+              row.add(tenths(one.goalNines));
               row.add(
                   (one.belowGoal ? "BELOW THE GOAL" : "ok")
                       + (one.missingShards == 0
@@ -158,6 +184,10 @@ record LiveView(
     alike(StorageClass::advice).stream()
         .filter(same -> same.getFirst().advice.isPresent())
         .forEach(same -> text.append("To raise it: %s.%n".formatted(same.getFirst().advice.get())));
+    for (var same : alike(StorageClass::arithmetic)) {
+      text.append(same.size() == classes.size() ? "\n" : "\n" + names(same) + "\n")
+          .append(same.getFirst().arithmetic);
+    }
     text.append('\n')
         .append(measurements())
         .append(
@@ -189,7 +219,7 @@ record LiveView(
         Locale.ROOT,
         """
         Measured since %s: %s failed in %.3g disk-years, %s in %.3g shard-years, %s repaired.
-        Assumed%s: %.3g %% of the disks fail per year, and a failed disk is replaced within %s.%s
+        Assumed%s: %.3g %% of the disks fail per year, and a new drive is in place within %s.%s
         Of two schemes, the first counts for one day of the year.%s
         """,
         measured.since().truncatedTo(ChronoUnit.SECONDS),

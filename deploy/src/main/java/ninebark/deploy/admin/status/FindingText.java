@@ -185,6 +185,14 @@ enum FindingText {
       Level.WARNING,
       "the clock jumped ahead by {30 d}: for an hour, nothing is deleted because of its age",
       "if the store was not stopped for that long, correct the clock of this machine"),
+  BELOW_GOAL(
+      Level.OK,
+      "the durability of {STANDARD} is {9.4} nines, below the goal of {11.0}",
+      "{add 1 disk}; see 'ninebark durability --live'"),
+  SCRUB_TOO_SLOW(
+      Level.WARNING,
+      "scrubbing cannot keep its interval: at the measured rate, reading a disk takes {20 d}",
+      "raise scrub.hdd-interval or scrub.flash-interval to that, or add disks"),
   SCRUB_LATE(
       Level.WARNING,
       "scrubbing is late: some data was not read for {20 d}",

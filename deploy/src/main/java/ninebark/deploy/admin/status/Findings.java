@@ -74,6 +74,7 @@ final class Findings {
       all.azFailures();
     }
     all.repair();
+    all.durability();
     all.lateWork();
     all.workers();
     all.found.sort(Comparator.comparing(Finding::level).reversed());
@@ -495,6 +496,12 @@ final class Findings {
     }
   }
 
+  private void durability() {
+    for (var one : snapshot.trouble().durability().belowGoal()) {
+      report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());
+    }
+  }
+
   private void failedCommands() {
     var failed = snapshot.trouble().failedCommands();
     var age =
@@ -541,6 +548,7 @@ final class Findings {
         .map(since -> Duration.between(since, snapshot.at()))
         .filter(age -> age.compareTo(work.scrubInterval().multipliedBy(2)) > 0)
         .ifPresent(age -> report(FindingText.SCRUB_LATE, Amounts.span(age)));
+    work.slowScrub().ifPresent(pass -> report(FindingText.SCRUB_TOO_SLOW, Amounts.span(pass)));
     if (work.overdue().compareTo(LIFECYCLE_LATE) > 0) {
       report(FindingText.LIFECYCLE_LATE, Amounts.span(work.overdue()));
     }

@@ -116,6 +116,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<PartitionList.Row>> partitions,
       Supplier<Optional<Instant>> certificateExpiry,
       Supplier<KeyStatus> keys,
+      Supplier<DurabilityStatus> durability,
       Supplier<Optional<String>> auditFailure,
       Supplier<List<String>> uncopiedAudit,
       Supplier<List<ChangeSender.Failure>> unsent,
@@ -419,6 +420,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.quotas().get(),
         sources.certificateExpiry().get(),
         sources.keys().get(),
+        sources.durability().get(),
         sources.auditFailure().get(),
         sources.uncopiedAudit().get(),
         sources.unsent().get(),
@@ -455,6 +457,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             .map(ScrubScheduler.DiskProgress::oldestUnverified)
             .min(Instant::compareTo),
         sources.scrubInterval(),
+        scrub.disks().stream().flatMap(disk -> disk.slowPass().stream()).max(Duration::compareTo),
         sources.scrubber().check().status().lost().size(),
         scrub.index().damage());
   }

@@ -180,6 +180,7 @@ final class StatusReport {
     return """
     disk space     %s used of %s, parity included%s
     repair         %s
+    rebuild        a failed drive takes about %s to rebuild
     deleted data   %s; %s being freed on the disks
     lifecycle      %s
     re-encoding    %s
@@ -198,6 +199,7 @@ final class StatusReport {
                     ? "nothing to repair"
                     : Amounts.count(repairs, "stripe waits", "stripes wait")
                         + (urgent == 0 ? "" : ", " + urgent + " of them without redundancy"),
+                Amounts.span(Duration.ofSeconds(status.rebuildSeconds())),
                 work.garbage()
                     .map(
                         it ->

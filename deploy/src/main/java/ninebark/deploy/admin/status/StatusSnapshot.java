@@ -97,6 +97,7 @@ record StatusSnapshot(
       List<QuotaUse> quotas,
       Optional<Instant> certificateExpiry,
       KeyStatus keys,
+      DurabilityStatus durability,
       Optional<String> auditFailure,
       List<String> uncopiedAudit,
       List<ChangeSender.Failure> unsent,
@@ -115,6 +116,7 @@ record StatusSnapshot(
             List.of(),
             Optional.empty(),
             KeyStatus.OK,
+            DurabilityStatus.OK,
             Optional.empty(),
             List.of(),
             List.of(),
@@ -148,6 +150,7 @@ record StatusSnapshot(
    * @param overdue age of the oldest lifecycle action that may be due and is not done
    * @param oldestUnverified time when the data that was not scrubbed for longest was last read
    * @param scrubInterval configured maximum of that age
+   * @param slowScrub time for one pass of the slowest disk that cannot keep its interval
    * @param indexDamage damage that scrubbing found in the files of the index
    */
   record Work(
@@ -160,6 +163,7 @@ record StatusSnapshot(
       Duration overdue,
       Optional<Instant> oldestUnverified,
       Duration scrubInterval,
+      Optional<Duration> slowScrub,
       int lostStripeCount,
       List<String> indexDamage) {
     public Work {

@@ -25,6 +25,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * The state of the store, as {@code GET /status} returns it. Bytes include parity; disks on one
  * device count once.
  *
+ * @param rebuildSeconds the time in which the slowest drive would be rebuilt
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
  *     have them
  */
@@ -37,6 +38,7 @@ public record StatusView(
     long usedBytes,
     long capacityBytes,
     Optional<Growth.Forecast> forecast,
+    long rebuildSeconds,
     List<StatusEvaluation.Az> azs,
     List<Classes> classes,
     Index index,
@@ -163,6 +165,7 @@ public record StatusView(
         used(snapshot),
         capacity(snapshot),
         forecast,
+        snapshot.trouble().durability().rebuildTime().toSeconds(),
         now.azs(),
         classes(now),
         index(snapshot),

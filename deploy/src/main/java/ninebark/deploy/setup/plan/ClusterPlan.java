@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.NodeConfig;
@@ -31,22 +30,6 @@ import ninebark.storagenode.units.Amounts;
  * the promised fault tolerance. Pure.
  */
 public final class ClusterPlan {
-  /**
-   * Schemes for uploads, best first. The first one that the disks allow is used, unless the
-   * configuration names another. More shards would make uploads slower.
-   */
-  private static final List<Scheme> UPLOAD_SCHEMES =
-      List.of(Scheme.rs(6, 2), Scheme.rs(4, 2), Scheme.rs(2, 2), Scheme.rs(1, 2), Scheme.rs(1, 1));
-
-  /**
-   * Schemes for data older than a day, best first. With six disks or more, they reach eleven nines.
-   */
-  private static final List<Scheme> LONG_TERM_SCHEMES =
-      Stream.concat(
-              Stream.of(Scheme.rs(10, 4), Scheme.rs(6, 3), Scheme.rs(5, 3), Scheme.rs(3, 3)),
-              UPLOAD_SCHEMES.stream())
-          .toList();
-
   private ClusterPlan() {}
 
   /** Returns the layout of disks in the data folder: one node in each AZ. */
@@ -84,8 +67,9 @@ public final class ClusterPlan {
     var withDeviceClasses = withDeviceClasses(map, config);
     var groups = new ArrayList<>(map.groups());
     for (var entry : config.classes().entrySet()) {
-      for (var schemes : List.of(UPLOAD_SCHEMES, LONG_TERM_SCHEMES)) {
-        switch (choose(withDeviceClasses, groups, entry.getValue(), schemes, config).result()) {
+      var schemes = schemes(withDeviceClasses, groups, entry.getKey(), config);
+      for (var scheme : List.of(schemes.upload(), schemes.longTerm())) {
+        switch (findGroups(withDeviceClasses, groups, entry.getValue(), scheme, config)) {
           case Placement.Result.Placed(var placed, _) -> groups.addAll(placed);
           case Placement.Result.Refused(var sentence) -> {
             if (entry.getKey().equals(StorageClasses.STANDARD)) {
@@ -137,15 +121,15 @@ public final class ClusterPlan {
         .classes()
         .forEach(
             (name, one) -> {
-              var choice = choose(map, map.groups(), one, UPLOAD_SCHEMES, config);
-              var longTerm = choose(map, map.groups(), one, LONG_TERM_SCHEMES, config);
+              var schemes = schemes(map, map.groups(), name, config);
+              var kind = one.kind(schemes.upload());
               classes.put(
                   name,
-                  switch (choice.result()) {
+                  switch (findGroups(map, map.groups(), one, schemes.upload(), config)) {
                     case Placement.Result.Placed _ ->
                         new StorageClass.Available(
-                            choice.kind(),
-                            longTerm.kind(),
+                            kind,
+                            one.kind(schemes.longTerm()),
                             one.archive()
                                 .map(
                                     archive ->
@@ -154,40 +138,40 @@ public final class ClusterPlan {
                                             archive.standard(),
                                             archive.bulk())));
                     case Placement.Result.Refused(var sentence) ->
-                        new StorageClass.Unavailable(choice.kind(), sentence);
+                        new StorageClass.Unavailable(kind, sentence);
                   });
             });
     return new StorageClasses(classes);
   }
 
   /**
-   * The scheme of a class, with the groups to add or the reason why the disks cannot provide it.
+   * Returns the schemes of a class. All disks of the map count, so that the choice stays the same
+   * while some are offline.
    */
-  private record Choice(StripeKind kind, Placement.Result result) {}
+  private static SchemeChoice.Schemes schemes(
+      ClusterMap map, List<PlacementGroup> groups, String name, NinebarkConfig config) {
+    var storageClass = config.classes().get(name);
+    var choice =
+        new SchemeChoice(
+            disksOf(map, storageClass),
+            config,
+            scheme ->
+                findGroups(map, groups, storageClass, scheme, config)
+                    instanceof Placement.Result.Placed);
+    return storageClass
+        .scheme()
+        .map(scheme -> new SchemeChoice.Schemes(scheme, scheme))
+        .orElseGet(() -> choice.choose(config.durability().goal(name)));
+  }
 
-  /**
-   * Chooses the first scheme that the disks can provide. All disks of the map count, so that the
-   * choice stays the same while some are offline.
-   */
-  private static Choice choose(
-      ClusterMap map,
-      List<PlacementGroup> groups,
-      StorageClassConfig storageClass,
-      List<Scheme> schemes,
-      NinebarkConfig config) {
-    var choices =
-        storageClass.scheme().map(List::of).orElse(schemes).stream()
-            .map(
-                scheme ->
-                    new Choice(
-                        storageClass.kind(scheme),
-                        findGroups(map, groups, storageClass, scheme, config)))
-            .iterator();
-    var choice = choices.next();
-    while (choice.result() instanceof Placement.Result.Refused && choices.hasNext()) {
-      choice = choices.next();
-    }
-    return choice;
+  private static List<DiskLocation> disksOf(ClusterMap map, StorageClassConfig storageClass) {
+    return map.disks().stream()
+        .filter(location -> !map.draining().contains(location.disk()))
+        .filter(
+            location ->
+                storageClass.deviceClass().isEmpty()
+                    || location.deviceClass().equals(storageClass.deviceClass()))
+        .toList();
   }
 
   /** Returns the groups that a class needs in addition, or the reason why it cannot have any. */
@@ -197,14 +181,7 @@ public final class ClusterPlan {
       StorageClassConfig storageClass,
       Scheme scheme,
       NinebarkConfig config) {
-    var disks =
-        map.disks().stream()
-            .filter(location -> !map.draining().contains(location.disk()))
-            .filter(
-                location ->
-                    storageClass.deviceClass().isEmpty()
-                        || location.deviceClass().equals(storageClass.deviceClass()))
-            .toList();
+    var disks = disksOf(map, storageClass);
     var existing = map.withGroups(groups).groups(storageClass.kind(scheme));
     int usual = Placement.defaultGroupCount(disks.size(), scheme);
     // By chance, a few groups of other classes use only disks of this device class: too few to

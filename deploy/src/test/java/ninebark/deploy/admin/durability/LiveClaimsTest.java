@@ -34,7 +34,12 @@ import org.junit.jupiter.api.Test;
 
 class LiveClaimsTest {
   private static final long YEAR = Duration.ofHours(8766).toMillis();
-  private static final DurabilityConfig CONFIG = new DurabilityConfig(1.6, Map.of("STANDARD", 9.0));
+  private static final Rebuilds EMPTY = new Rebuilds(List.of(), Map.of());
+
+  /** With the detection and the shortest rebuild, a shard is missing for six hours. */
+  private static final DurabilityConfig CONFIG =
+      new DurabilityConfig(1.6, Duration.ofHours(6).minusMinutes(16), Map.of("STANDARD", 9.0));
+
   private static final FailureStatistics NOTHING = FailureStatistics.none(Instant.EPOCH);
 
   private static FailureStatistics measured(int diskYears, int failed, Duration each) {
@@ -59,6 +64,7 @@ class LiveClaimsTest {
     return new LiveClaims.Snapshot(
         map("11223344"),
         measured,
+        EMPTY,
         Duration.ofMinutes(15),
         Duration.ofDays(7),
         Map.of(),
@@ -83,6 +89,7 @@ class LiveClaimsTest {
           new LiveClaims.Snapshot(
               map("11223344"),
               NOTHING,
+              EMPTY,
               Duration.ofMinutes(15),
               Duration.ofDays(7),
               Map.of(),
@@ -134,6 +141,7 @@ class LiveClaimsTest {
         new LiveClaims.Snapshot(
             before.map(),
             NOTHING,
+            EMPTY,
             before.grace(),
             before.scrubInterval(),
             Map.of(),
@@ -161,6 +169,7 @@ class LiveClaimsTest {
         new LiveClaims.Snapshot(
             map("11122334"),
             NOTHING,
+            EMPTY,
             Duration.ofMinutes(15),
             Duration.ofDays(7),
             Map.of(),
@@ -181,12 +190,13 @@ class LiveClaimsTest {
   }
 
   @Test
-  void measured_times_replace_the_assumed_time_to_repair() {
-    var offline = measured(100, 2, Duration.ofDays(2));
-    var measured =
-        offline.plus(new FailureStatistics(Instant.EPOCH, 0, 0, 0, 0, 0, 10, 600_000, 1_200_000));
-    assertThat(LiveClaims.missingTime(snapshot(measured)))
-        .isEqualTo(Duration.ofDays(2).plusMinutes(3));
+  void measured_outages_replace_the_time_to_get_a_new_drive_only_if_they_are_longer() {
+    var reboots = measured(100, 2, Duration.ofMinutes(20));
+    assertThat(claim(snapshot(reboots)).first().missingTime().total())
+        .isEqualTo(Duration.ofHours(6));
+    var measured = measured(100, 2, Duration.ofDays(2));
+    assertThat(claim(snapshot(measured)).first().missingTime().total())
+        .isEqualTo(Duration.ofDays(2).plusMinutes(1));
     assertThat(claim(snapshot(measured)).first().claim().ninesPerStripe())
         .isLessThan(claim(snapshot(NOTHING)).first().claim().ninesPerStripe());
   }
@@ -201,6 +211,7 @@ class LiveClaimsTest {
         new LiveClaims.Snapshot(
             both,
             NOTHING,
+            EMPTY,
             Duration.ofMinutes(15),
             Duration.ofDays(7),
             Map.of(),
@@ -245,6 +256,7 @@ class LiveClaimsTest {
         new LiveClaims.Snapshot(
             new ClusterMap(new UUID(1, 1), 1, places, groups),
             NOTHING,
+            EMPTY,
             Duration.ofMinutes(15),
             Duration.ofDays(7),
             Map.of(),

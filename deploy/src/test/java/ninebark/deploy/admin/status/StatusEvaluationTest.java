@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
+import ninebark.erasure.durability.Nines;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.BucketId;
@@ -58,6 +59,7 @@ class StatusEvaluationTest {
   private final Map<GroupId, Set<ShardSet>> missing = new HashMap<>();
   private Replicas replicas = new Replicas.Single(IndexMirrors.State.COMPLETE, Optional.empty());
   private Instant oldestUnverified = NOW;
+  private Optional<Duration> slowScrub = Optional.empty();
   private boolean isBackgroundLeader = true;
   private Map<Integer, Integer> repair = Map.of();
   private boolean waitsForDisks;
@@ -72,6 +74,7 @@ class StatusEvaluationTest {
     private List<QuotaUse> quotas = List.of();
     private Optional<Instant> certificateExpiry = Optional.empty();
     private KeyStatus keys = KeyStatus.OK;
+    private DurabilityStatus durability = DurabilityStatus.OK;
     private List<String> refused = List.of();
     private List<PartitionList.Row> partitions = List.of();
     private FailedCommandMonitor.Count failedCommands = FailedCommandMonitor.Count.NONE;
@@ -89,6 +92,7 @@ class StatusEvaluationTest {
         all.quotas,
         all.certificateExpiry,
         all.keys,
+        all.durability,
         Optional.empty(),
         List.of(),
         List.of(),
@@ -173,6 +177,7 @@ class StatusEvaluationTest {
             Duration.ZERO,
             Optional.of(oldestUnverified),
             Duration.ofDays(7),
+            slowScrub,
             0,
             List.of());
     var classes =
@@ -660,5 +665,26 @@ class StatusEvaluationTest {
     assertThat(status.get("findings").get(0).get("level").asString()).isEqualTo("warning");
     assertThat(status.get("findings").get(0).get("what").asString()).contains("is offline");
     assertThat(status.get("work").get("onDuty").asBoolean()).isTrue();
+  }
+
+  @Test
+  void the_report_has_the_time_of_a_rebuild_and_the_classes_below_their_goal() {
+    var below =
+        new DurabilityStatus.Shortfall("COLD", new Nines(9.47), new Nines(11), "add 1 disk");
+    trouble =
+        only(all -> all.durability = new DurabilityStatus(Duration.ofHours(26), List.of(below)));
+    assertThat(StatusReport.of(StatusView.of("", evaluated(), Optional.empty())))
+        .startsWith("OK")
+        .contains(
+            "a failed drive takes about 26 h to rebuild",
+            "the durability of COLD is 9.4 nines, below the goal of 11.0",
+            "-> add 1 disk");
+  }
+
+  @Test
+  void a_scrub_that_cannot_keep_its_interval_is_a_warning() {
+    slowScrub = Optional.of(Duration.ofDays(35));
+    assertThat(evaluated().headline())
+        .contains("WARNING: scrubbing cannot keep its interval", "35 d");
   }
 }

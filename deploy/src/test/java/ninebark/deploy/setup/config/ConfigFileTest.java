@@ -140,7 +140,7 @@ class ConfigFileTest {
     var cold = config.classes().get("COLD");
     assertThat(cold.scheme()).contains(Scheme.rs(4, 2));
     assertThat(cold.compression()).isEqualTo(StorageClassConfig.DEFAULT.compression());
-    assertThat(config.durability().goalNines()).containsEntry("STANDARD", 9.0).hasSize(2);
+    assertThat(config.durability().goalNines()).containsEntry("STANDARD", 11.0).hasSize(2);
 
     assertThatThrownBy(() -> ConfigFile.parse("classes: {GLACEIR: null, STANDARD: null}", "test"))
         .hasMessageContaining("classes.GLACEIR: found null, which removes a default")

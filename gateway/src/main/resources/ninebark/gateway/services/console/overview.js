@@ -102,6 +102,8 @@ export const namesOf = ({names}) => (names.length > 3 ? `${names[0]} and ${names
 export const levelOf = ({remainingRedundancy, parityShards}) =>
   remainingRedundancy < 1 ? 'critical' : remainingRedundancy < parityShards ? 'warning' : 'ok';
 
+const tenths = nines => nines === undefined ? '–' : (Math.floor(nines * 10) / 10).toFixed(1);
+
 function Durability({status, live}) {
   const nines = new Map(live.data?.classes.map(one => [one.name, one]));
   const settings = nines.get('STANDARD')?.labSettings;
@@ -115,10 +117,8 @@ function Durability({status, live}) {
         ? html`<${State} level=${levelOf(one.tolerance)}>
             <${To} page="cluster">${one.tolerance.remainingRedundancy} of ${one.tolerance.parityShards}<//><//>`
         : one.refusal},
-      {name: 'nines', number: true, of: one => {
-        const found = nines.get(one.names[0]);
-        return found ? (Math.floor(found.nines * 10) / 10).toFixed(1) : '–';
-      }},
+      {name: 'nines', number: true, of: one => tenths(nines.get(one.names[0])?.nines)},
+      {name: 'when full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
     ]} />
     <p class="quiet">9 nines: a stripe is lost within a year with a probability of 1 in 1,000,000,000.
       ${lab && html` <a href=${lab} target="_blank">Open these numbers in the durability lab</a>`}</p>

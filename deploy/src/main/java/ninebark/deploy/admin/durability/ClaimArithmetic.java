@@ -1,0 +1,49 @@
+package ninebark.deploy.admin.durability;
+
+import ninebark.deploy.setup.plan.MissingTime;
+import ninebark.deploy.setup.text.Table;
+import ninebark.erasure.durability.Figures;
+import ninebark.erasure.durability.FirstYear;
+
+/** Writes the steps from the data on a drive to the nines of a storage class. */
+final class ClaimArithmetic {
+  private ClaimArithmetic() {}
+
+  static String of(LiveClaims.Snapshot snapshot, LiveClaims.ClassClaim claim) {
+    var time = claim.longTerm().missingTime();
+    var year = claim.complete();
+    var table =
+        new Table(
+            "part of the first year", "detection + new drive + rebuild", "probability of loss");
+    table.row(
+        "first day, " + claim.first().kind().scheme(),
+        sum(claim.first().missingTime()),
+        Figures.scientific(new FirstYear(year.uploadLoss(), 0, 0).loss()));
+    table.row(
+        "other days, " + claim.longTerm().kind().scheme(),
+        sum(time),
+        Figures.scientific(new FirstYear(0, year.longTermLoss(), 0).loss()));
+    if (snapshot.indexCopies() > 0) {
+      table.row("index", "", Figures.scientific(year.indexLoss()));
+    }
+    table.row("sum", "", Figures.scientific(year.loss()) + " = " + year.nines() + " nines");
+    return "a failed drive takes about %s to rebuild: %s at %s/s (%s).%n%s"
+        .formatted(
+            Figures.duration(time.rebuild()),
+            Figures.bytes((double) time.bytes()),
+            Figures.bytes(time.bytesPerSecond()),
+            snapshot.rebuilds().holding(claim.longTerm().kind()).isMeasured()
+                ? "measured"
+                : "assumed",
+            table.text().indent(2));
+  }
+
+  private static String sum(MissingTime time) {
+    return "%s + %s + %s = %s"
+        .formatted(
+            Figures.duration(time.detection()),
+            time.replacement().isZero() ? "none" : Figures.duration(time.replacement()),
+            Figures.duration(time.rebuild()),
+            Figures.duration(time.total()));
+  }
+}

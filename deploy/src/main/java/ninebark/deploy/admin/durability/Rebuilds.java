@@ -1,0 +1,118 @@
+package ninebark.deploy.admin.durability;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import ninebark.deploy.setup.plan.MissingTime;
+import ninebark.erasure.Scheme;
+import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.DeviceClass;
+
+/**
+ * The facts from which the time of a rebuild follows. Pure.
+ *
+ * @param disks the disks that have not failed
+ * @param measured the last measured rebuild of each device class that had one
+ */
+record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
+  /**
+   * @param label the device class that the operator gave the disk
+   * @param bytes the data that a rebuild of the disk writes
+   * @param freeBytes the room for data of other disks
+   */
+  record Disk(Optional<String> label, DeviceClass deviceClass, long bytes, long freeBytes) {}
+
+  static Rebuilds of(
+      ClusterMap map,
+      Function<DiskId, DiskStatus> statuses,
+      Map<DeviceClass, MeasuredRebuild> measured) {
+    List<Disk> disks = new ArrayList<>();
+    for (var place : map.disks()) {
+      if (!map.failed().contains(place.disk())) {
+        var status = statuses.apply(place.disk());
+        long free =
+            map.draining().contains(place.disk())
+                ? 0
+                : status.freeBytes() + status.reclaimableBytes();
+        disks.add(
+            new Disk(place.deviceClass(), place.drive().deviceClass(), status.liveBytes(), free));
+      }
+    }
+    return new Rebuilds(disks, measured);
+  }
+
+  /** Returns the same disks without free space. */
+  Rebuilds whenFull() {
+    return new Rebuilds(
+        disks.stream()
+            .map(disk -> new Disk(disk.label, disk.deviceClass, disk.bytes + disk.freeBytes, 0))
+            .toList(),
+        measured);
+  }
+
+  /** Returns the disks that hold stripes of a kind. */
+  Rebuilds holding(StripeKind kind) {
+    return new Rebuilds(
+        disks.stream()
+            .filter(disk -> kind.deviceClass().isEmpty() || disk.label.equals(kind.deviceClass()))
+            .toList(),
+        measured);
+  }
+
+  /** Returns these disks and some more like the slowest, with the data spread over all. */
+  Rebuilds plus(int diskCount) {
+    var like = slowest();
+    int count = disks.size() + diskCount;
+    long moved = like.bytes * diskCount / Math.max(1, count);
+    var each = new Disk(like.label, like.deviceClass, like.bytes - moved, like.freeBytes + moved);
+    return new Rebuilds(Collections.nCopies(count, each), measured);
+  }
+
+  /**
+   * Returns the time for the slowest disk, with the wait for a new drive unless others take over.
+   */
+  MissingTime missingTime(Scheme scheme, Duration detection, Duration replacement) {
+    var failed = slowest();
+    var others = new ArrayList<>(disks);
+    others.remove(failed);
+    others.removeIf(disk -> !disk.label.equals(failed.label) || disk.freeBytes == 0);
+    boolean isTakenOver =
+        others.size() >= scheme.n()
+            && others.stream().mapToLong(Disk::freeBytes).sum() >= failed.bytes;
+    return new MissingTime(
+        detection, isTakenOver ? Duration.ZERO : replacement, failed.bytes, bytesPerSecond(failed));
+  }
+
+  /** Returns the time in which the slowest disk is rebuilt. */
+  Duration longest() {
+    var failed = slowest();
+    return new MissingTime(Duration.ZERO, Duration.ZERO, failed.bytes, bytesPerSecond(failed))
+        .rebuild();
+  }
+
+  /** Returns true if the rate of the slowest disk was measured. */
+  boolean isMeasured() {
+    return measured.containsKey(slowest().deviceClass);
+  }
+
+  private Disk slowest() {
+    return disks.stream()
+        .max(Comparator.comparingDouble(disk -> disk.bytes / bytesPerSecond(disk)))
+        .orElse(new Disk(Optional.empty(), DeviceClass.HDD, 0, 0));
+  }
+
+  private double bytesPerSecond(Disk disk) {
+    return measured.containsKey(disk.deviceClass)
+        ? measured.get(disk.deviceClass).bytesPerSecond()
+        : MissingTime.assumedBytesPerSecond(disk.deviceClass);
+  }
+}

@@ -1,0 +1,176 @@
+package ninebark.deploy.setup.plan;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.erasure.Scheme;
+import ninebark.erasure.durability.Assumptions;
+import ninebark.erasure.durability.Claim;
+import ninebark.erasure.durability.ExactChain;
+import ninebark.erasure.durability.FailureRate;
+import ninebark.erasure.durability.FirstYear;
+import ninebark.erasure.durability.LatentCorruption;
+import ninebark.erasure.durability.Redundancy;
+import ninebark.erasure.durability.RepairTime;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.Drive;
+
+/**
+ * Chooses the schemes of a storage class: the usual ones for its number of disks, or the cheapest
+ * that reach its goal of durability with full drives. Pure.
+ *
+ * <p>Invariant: only the drives of the cluster map and the configuration count, no measurement. So
+ * every gateway and every start makes the same choice.
+ */
+public final class SchemeChoice {
+  /** Silent corruptions of one shard. */
+  public static final double ASSUMED_CORRUPTIONS_PER_SHARD_YEAR = 1e-4;
+
+  /** Schemes with three or four parity shards, the cheapest first. */
+  public static final List<Scheme> STRONG =
+      List.of(
+          Scheme.rs(10, 4),
+          Scheme.rs(8, 4),
+          Scheme.rs(6, 3),
+          Scheme.rs(5, 3),
+          Scheme.rs(6, 4),
+          Scheme.rs(4, 3),
+          Scheme.rs(5, 4),
+          Scheme.rs(4, 4),
+          Scheme.rs(3, 3),
+          Scheme.rs(3, 4),
+          Scheme.rs(2, 3),
+          Scheme.rs(2, 4));
+
+  /** The usual schemes for uploads, best first. More shards would make uploads slower. */
+  private static final List<Scheme> UPLOAD =
+      List.of(Scheme.rs(6, 2), Scheme.rs(4, 2), Scheme.rs(2, 2), Scheme.rs(1, 2), Scheme.rs(1, 1));
+
+  /** The usual schemes for data older than a day, best first. */
+  private static final List<Scheme> LONG_TERM =
+      Stream.concat(
+              Stream.of(Scheme.rs(10, 4), Scheme.rs(6, 3), Scheme.rs(5, 3), Scheme.rs(3, 3)),
+              UPLOAD.stream())
+          .toList();
+
+  /** The schemes for uploads and for data older than a day. */
+  record Schemes(Scheme upload, Scheme longTerm) {}
+
+  private final List<DiskLocation> disks;
+  private final NinebarkConfig config;
+  private final Predicate<Scheme> canBePlaced;
+  private final Map<Scheme, Boolean> possible = new HashMap<>();
+  private final Map<Scheme, Double> uploadLosses = new HashMap<>();
+  private final Map<Scheme, Double> longTermLosses = new HashMap<>();
+
+  /**
+   * @param disks the disks that the class may use
+   * @param canBePlaced returns true if these disks can provide a scheme
+   */
+  SchemeChoice(List<DiskLocation> disks, NinebarkConfig config, Predicate<Scheme> canBePlaced) {
+    this.disks = disks;
+    this.config = config;
+    this.canBePlaced = canBePlaced;
+  }
+
+  /** Returns the cheapest schemes that reach the goal, or else the most durable ones. */
+  Schemes choose(double goalNines) {
+    var usual = new Schemes(firstPossible(UPLOAD), firstPossible(LONG_TERM));
+    if (isOneDrive() || !isPossible(usual.upload)) {
+      return usual;
+    }
+    var best = usual;
+    for (var next : alternatives(usual)) {
+      if (nines(best) >= goalNines) {
+        break;
+      }
+      if (nines(next) > nines(best) && isPossible(next.longTerm) && isPossible(next.upload)) {
+        best = next;
+      }
+    }
+    return best;
+  }
+
+  /** Returns all pairs by the space of older data, and then by the parity shards of uploads. */
+  private static List<Schemes> alternatives(Schemes usual) {
+    var uploads =
+        Stream.concat(Stream.of(usual.upload), STRONG.stream())
+            .sorted(Comparator.comparingInt(Scheme::m))
+            .toList();
+    return Stream.concat(Stream.of(usual.longTerm), STRONG.stream())
+        .flatMap(
+            longTerm ->
+                uploads.stream()
+                    .filter(upload -> upload.m() < longTerm.m() || upload.equals(longTerm))
+                    .map(upload -> new Schemes(upload, longTerm)))
+        .toList();
+  }
+
+  /** Returns true if all disks fail together, so that no scheme helps. */
+  private boolean isOneDrive() {
+    return disks.stream()
+            .map(disk -> List.of(disk.drive().device(), disk.drive().serial()))
+            .distinct()
+            .count()
+        <= 1;
+  }
+
+  private Scheme firstPossible(List<Scheme> schemes) {
+    return schemes.stream().filter(this::isPossible).findFirst().orElse(schemes.getLast());
+  }
+
+  private boolean isPossible(Scheme scheme) {
+    return possible.computeIfAbsent(scheme, canBePlaced::test);
+  }
+
+  private double nines(Schemes schemes) {
+    return new FirstYear(
+            uploadLosses.computeIfAbsent(schemes.upload, this::uploadLoss),
+            longTermLosses.computeIfAbsent(schemes.longTerm, this::lossWithoutRoom),
+            0)
+        .nines()
+        .value();
+  }
+
+  /** Counts on other disks to take over: a store that takes uploads is expected to have room. */
+  private double uploadLoss(Scheme scheme) {
+    return disks.size() > scheme.n() ? lossPerYear(scheme, Duration.ZERO) : lossWithoutRoom(scheme);
+  }
+
+  private double lossWithoutRoom(Scheme scheme) {
+    return lossPerYear(scheme, config.durability().replacementTime());
+  }
+
+  private double lossPerYear(Scheme scheme, Duration replacement) {
+    var slowest =
+        disks.stream()
+            .map(DiskLocation::drive)
+            .max(Comparator.comparing(drive -> missingTime(drive, replacement)))
+            .orElseThrow();
+    var assumptions =
+        Assumptions.of(
+                Redundancy.rs(scheme.k(), scheme.m()),
+                FailureRate.perYear(config.durability().assumedAfrPercent() / 100),
+                new RepairTime.Given(missingTime(slowest, replacement)))
+            .withLatent(
+                new LatentCorruption(
+                    FailureRate.perYear(ASSUMED_CORRUPTIONS_PER_SHARD_YEAR),
+                    config.scrub().interval(slowest.deviceClass()),
+                    Duration.ofMinutes(1)));
+    return Claim.of(assumptions, new ExactChain()).lossPerStripeYear();
+  }
+
+  private Duration missingTime(Drive drive, Duration replacement) {
+    return new MissingTime(
+            config.repair().grace(),
+            replacement,
+            Math.min(drive.capacityBytes(), config.disk().capacityBytes().orElse(Long.MAX_VALUE)),
+            MissingTime.assumedBytesPerSecond(drive.deviceClass()))
+        .total();
+  }
+}

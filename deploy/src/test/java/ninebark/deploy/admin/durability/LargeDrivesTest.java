@@ -1,0 +1,156 @@
+package ninebark.deploy.admin.durability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.DurabilityConfig;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The choice of schemes and the live claim together, for servers with the default configuration.
+ */
+class LargeDrivesTest {
+  private static final long TB = 1_000_000_000_000L;
+  private static final NinebarkConfig CONFIG = NinebarkConfig.DEFAULT;
+
+  private DurabilityConfig durability = CONFIG.durability();
+  private Map<DeviceClass, MeasuredRebuild> measured = Map.of();
+
+  private static ClusterMap drives(int count, DeviceClass kind, int terabytes)
+      throws ConfigException {
+    var disks =
+        IntStream.range(0, count)
+            .mapToObj(
+                i ->
+                    new DiskLocation(
+                            new DiskId(new UUID(0, i)),
+                            "node-" + i % 4,
+                            "node-" + i % 4,
+                            "az-" + i % 4,
+                            1)
+                        .withDrive(new Drive("", "", "/dev/d" + i, "", kind, terabytes * TB)))
+            .toList();
+    return ClusterPlan.first(new UUID(0, 1), disks, CONFIG);
+  }
+
+  private void measure(long megabytesPerSecond) {
+    measured =
+        Map.of(
+            DeviceClass.HDD,
+            new MeasuredRebuild(
+                DeviceClass.HDD, megabytesPerSecond * 3_600_000_000L, Duration.ofHours(1)));
+  }
+
+  private DurabilityMonitor filled(ClusterMap map, int percent) {
+    var drive = map.disks().getFirst().drive();
+    long size = drive.capacityBytes();
+    long used = size / 100 * percent;
+    var status =
+        new DiskStatus(DiskState.UP, Optional.empty(), size, used, size - used, used, 0, 1, 0);
+    var snapshot =
+        new LiveClaims.Snapshot(
+            map,
+            FailureStatistics.none(Instant.EPOCH),
+            Rebuilds.of(map, _ -> status, measured),
+            CONFIG.repair().grace(),
+            CONFIG.scrub().interval(drive.deviceClass()),
+            Map.of(),
+            _ -> false,
+            3,
+            CONFIG.snapshots().interval(),
+            false);
+    var index = new MemoryIndex();
+    return new DurabilityMonitor(
+        () -> snapshot,
+        ClusterPlan.classes(map, CONFIG),
+        durability,
+        index,
+        new AllBuckets(index, List::of),
+        4 << 20,
+        new SimpleMeterRegistry());
+  }
+
+  @Test
+  void eight_full_drives_of_16_tb_have_eleven_nines_and_the_view_shows_why() throws Exception {
+    var map = drives(8, DeviceClass.HDD, 16);
+    assertThat(filled(map, 100).view().text(false)).contains("16 TB at 60 MB/s (assumed)");
+    for (int rate : List.of(30, 60, 120)) {
+      measure(rate);
+      assertThat(filled(map, 100).view().classes()).allMatch(one -> one.nines() >= 11);
+    }
+    assertThat(filled(map, 100).status().belowGoal()).isEmpty();
+    assertThat(filled(map, 100).view().text(false))
+        .contains(
+            "Now, a failed drive takes about 37.1 h to rebuild: 16 TB at 120 MB/s (measured)",
+            "first day, RS(5,3)",
+            "other days, RS(4,4)",
+            "15 min + 24 h + 37.1 h = 61.3 h");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "5 | HDD | 16 | RS(2,3)",
+        "8 | FLASH | 16 | RS(5,3)",
+        "8 | HDD | 8 | RS(5,3)",
+        "8 | HDD | 16 | RS(5,3), then RS(4,4)",
+        "12 | HDD | 16 | RS(6,3), then RS(8,4)",
+        "16 | FLASH | 4 | RS(6,2), then RS(10,4)",
+        "16 | HDD | 30 | RS(6,3), then RS(10,4)"
+      })
+  void the_cheapest_schemes_that_reach_the_goal_are_chosen(
+      int count, DeviceClass kind, int terabytes, String schemes) throws Exception {
+    var one = filled(drives(count, kind, terabytes), 90).view().classes().getFirst();
+    assertThat(one.scheme()).isEqualTo(schemes);
+    assertThat(one.groups()).as("the next start chooses what the first has placed").isPositive();
+    assertThat(one.nines()).isGreaterThanOrEqualTo(11);
+  }
+
+  @Test
+  void the_wait_for_a_new_drive_counts_only_if_the_others_have_no_room() throws Exception {
+    var map = drives(16, DeviceClass.FLASH, 4);
+    assertThat(filled(map, 90).view().text(false)).contains("15 min + none + 10 h");
+    assertThat(filled(map, 99).view().text(false)).doesNotContain("+ none +");
+    assertThat(advice(filled(map, 99))).contains("replace a failed one within 6 h");
+  }
+
+  @Test
+  void a_class_below_its_goal_gets_the_cheapest_way_up() throws Exception {
+    assertThat(advice(filled(drives(4, DeviceClass.HDD, 16), 50)))
+        .startsWith("add 1 disk and set the scheme of the class to RS(2,3)");
+    var map = drives(8, DeviceClass.HDD, 8);
+    durability = durability.withReplacementTime(Duration.ofDays(7));
+    assertThat(advice(filled(map, 50))).contains("replace a failed one within 24 h");
+    measure(10);
+    assertThat(advice(filled(map, 50))).startsWith("set the scheme of the class to RS(4,4)");
+    assertThat(advice(filled(map, 100))).as("no room for more parity").startsWith("add ");
+  }
+
+  private static String advice(DurabilityMonitor monitor) {
+    return monitor.status().belowGoal().getFirst().advice();
+  }
+}
