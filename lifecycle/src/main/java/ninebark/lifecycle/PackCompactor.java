@@ -17,6 +17,7 @@ import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.pack.PackRewrite;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
@@ -41,6 +42,9 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration FAILURE_DELAY = Duration.ofSeconds(10);
 
+  /** After this time without progress, uploads no longer wait for compaction. */
+  private static final Duration STALL_TIME = Duration.ofMinutes(1);
+
   /** A pack is rewritten when more than this part of it is deleted. */
   private static final double MAX_DELETED = 0.5;
 
@@ -63,6 +67,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   private final AtomicBoolean isRequested = new AtomicBoolean();
   private final AtomicLong deletedBytes = new AtomicLong();
   private volatile boolean isFreeingSpace;
+  private volatile Deadline stalled = Deadline.after(STALL_TIME);
 
   /** Set before the worker thread starts. */
   private BooleanSupplier isBackgroundLeader = () -> true;
@@ -104,7 +109,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
 
   /** Returns true if the last search has found packs whose deleted bytes are about to be freed. */
   public boolean isFreeingSpace() {
-    return isFreeingSpace;
+    return isFreeingSpace && !stalled.left().isZero();
   }
 
   private Duration runIfDue() throws IOException {
@@ -145,6 +150,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
             stripes,
             isUrgent ? Packs.Throttle.NONE : throttle,
             member -> {
+              stalled = Deadline.after(STALL_TIME);
               copied.addAndGet(member.extent().storedLength());
               copiedBytes.increment(member.extent().storedLength());
             });
@@ -186,7 +192,9 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
           all.addAndGet(use.memberBytes());
           deleted.addAndGet(use.deletedBytes());
         });
-    deletedBytes.set(deleted.get());
+    if (deletedBytes.getAndSet(deleted.get()) != deleted.get()) {
+      stalled = Deadline.after(STALL_TIME);
+    }
     double average = (double) deleted.get() / Math.max(1, all.get());
     return isUrgent ? Math.clamp(average / 2, MAX_DELETED_NEARLY_FULL, MAX_DELETED) : MAX_DELETED;
   }

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import ninebark.metadata.Command;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
@@ -149,10 +150,19 @@ public final class Packer {
   }
 
   private void write(List<Source> pack) throws IOException {
-    var members =
-        stripes
-            .packs()
-            .write(pack.stream().map(Source::extent).distinct().toList(), target, throttle);
+    // Stripes that were erased since they were collected would be reported as damaged.
+    var known =
+        Set.copyOf(
+            index.query(
+                new Query.FindKnownStripes(
+                    pack.stream().map(source -> source.extent.stripe()).distinct().toList())));
+    var extents =
+        pack.stream()
+            .map(Source::extent)
+            .filter(extent -> known.contains(extent.stripe()))
+            .distinct()
+            .toList();
+    var members = stripes.packs().write(extents, target, throttle);
     var copied = pack.stream().filter(source -> members.containsKey(source.extent)).toList();
     if (copied.isEmpty()) {
       return;

@@ -355,6 +355,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
           stripe
               .owner()
               .map(owner -> "written for bucket " + owner.bucket())
+              .or(stripe::object)
               .orElse("its object is unknown"));
     }
     var tally = new CheckTally().add(Count.LOST_STRIPES, found.size());
