@@ -106,6 +106,39 @@ class PackedDisksTest {
   }
 
   @Test
+  void new_disks_get_their_share_of_packs() throws Exception {
+    var config =
+        NO_GRACE
+            + """
+        disk: {capacity-bytes: 32 MiB, reserve-bytes: 2 MiB}
+        classes: {STANDARD: {scheme: "RS(2,2)", survives-disks-count: 2}}
+        topology: {az-count: 4, disks-per-az-count: %d}
+        """;
+    try (var store = start(config.formatted(1));
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      objects.put(s3, 120, 120 << 10);
+      store.reencode("STANDARD");
+    }
+    try (var store = start(config.formatted(2));
+        var s3 = store.client()) {
+      Waiting.awaitAsserted(
+          TIMEOUT,
+          () -> {
+            var list = store.pages().json("/disks");
+            assertThat(list.get("rebalancing").asBoolean()).isFalse();
+            assertThat(
+                    list.get("disks")
+                        .valueStream()
+                        .map(disk -> disk.get("heldBytes").asDouble() / (objects.bytes() / 4.0)))
+                .hasSize(8)
+                .allMatch(share -> share > 0.8 && share < 1.2);
+          });
+      objects.check(s3);
+    }
+  }
+
+  @Test
   void the_objects_of_a_lost_pack_are_named() throws Exception {
     var config = disks(4) + "scrub: {start-delay: 0 s}\n";
     try (var store = start(config);

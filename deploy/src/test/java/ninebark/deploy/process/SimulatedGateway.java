@@ -68,6 +68,7 @@ import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Query;
+import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.lease.BackgroundLeader;
@@ -142,6 +143,7 @@ public final class SimulatedGateway {
   private final Disks disks;
   private final CurrentClusterMap map;
   private final Scrubber scrubber;
+  private final ReencodingWorker reencodings;
   private final BackgroundLeader backgroundLeader;
   private final ReplicationTargets replicationTargets;
   private final Map<String, AdminEndpoint> diskPages;
@@ -276,7 +278,7 @@ public final class SimulatedGateway {
             meters);
     var compactor =
         new PackCompactor(index, stripes, map, () -> false, transitions::throttle, meters);
-    var reencodings =
+    reencodings =
         new ReencodingWorker(index, transitions, compactor::request, clock, lifecycle, meters);
     var rootKeys = RootKeys.of(rootKey);
     var gateway =
@@ -512,6 +514,11 @@ public final class SimulatedGateway {
     var servers = List.of(new Partition.Replica("server", "host", 1, "az"));
     return index.submit(new Command.SplitPartition(from, UUID.randomUUID(), servers))
         instanceof Reply.SplitPartition.Split;
+  }
+
+  /** Starts to move all objects into packs. */
+  public boolean pack() throws IOException {
+    return reencodings.startClass(Reencoding.ALL);
   }
 
   /** Merges any partition with the one before it. Returns false if there is none. */

@@ -59,7 +59,9 @@ final class Faults {
     /**
      * The target misses writes and deletions, as after an overflow or a restore of an old state.
      */
-    DROPPED_CHANGES
+    DROPPED_CHANGES,
+    /** An operator re-encodes all objects, which moves them into packs and compacts those. */
+    PACKING
   }
 
   /** Larger errors of the clock let gateways refuse all signatures. */
@@ -173,6 +175,7 @@ final class Faults {
       case RESTARTS -> world.restartAll(site);
       case SPLIT -> world.split(site);
       case MERGE -> world.merge(site);
+      case PACKING -> world.pack(site);
       case DROPPED_CHANGES -> world.dropChanges();
       case LOST_REPLICAS -> world.onTarget(target -> target.lose(random));
       case REFUSED_REPLICAS -> {

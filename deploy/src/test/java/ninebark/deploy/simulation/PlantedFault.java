@@ -58,6 +58,12 @@ enum PlantedFault {
       "NumbersRow.encode(key, count | CROSS_PARTITION)",
       "NumbersRow.encode(key, count)"),
 
+  /** A pack is erased with the first member that is deleted. */
+  ERASED_PACK(
+      "metadata/src/main/java/ninebark/metadata/state/GarbageQueue.java",
+      "if (count == seen) {",
+      "if (count == seen || extent.isPacked()) {"),
+
   /** A comparison of two sites overlooks versions that the target has lost. */
   TRUSTED_TARGET(
       "gateway/src/main/java/ninebark/gateway/remote/replication/BucketComparison.java",

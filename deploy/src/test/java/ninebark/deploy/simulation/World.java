@@ -645,16 +645,20 @@ final class World {
   /** Splits the index at any key. As in a real store, that does not wait until all is well. */
   void split(Site site) {
     if (site.index.logs().size() < MAX_PARTITIONS) {
-      changePartitions(site, gateway -> gateway.split(random));
+      askGateway(site, gateway -> gateway.split(random));
     }
   }
 
   /** Merges any partition of the index with the one before it. */
   void merge(Site site) {
-    changePartitions(site, gateway -> gateway.merge(random));
+    askGateway(site, gateway -> gateway.merge(random));
   }
 
-  private void changePartitions(Site site, Site.GatewayCall<Boolean> change) {
+  void pack(Site site) {
+    askGateway(site, SimulatedGateway::pack);
+  }
+
+  private void askGateway(Site site, Site.GatewayCall<Boolean> change) {
     clientHost.run(
         "operator",
         () -> {
