@@ -282,6 +282,11 @@ class GarbageCollectorTest {
         }
 
         @Override
+        public byte[] storedBytes(Extent extent) {
+          throw new UnsupportedOperationException();
+        }
+
+        @Override
         public long storedCrc32c(Extent extent) {
           throw new UnsupportedOperationException();
         }

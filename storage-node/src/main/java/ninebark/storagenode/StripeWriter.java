@@ -21,6 +21,12 @@ public interface StripeWriter extends AutoCloseable {
   void copy(Extent stripe) throws IOException;
 
   /**
+   * Takes the {@linkplain Stripes#storedBytes stored bytes} of any store, as {@link #copy(Extent)}
+   * does.
+   */
+  void copy(StoredForm form, byte[] stored) throws IOException;
+
+  /**
    * Called when no more data arrives for a while. If other writers wait for memory, writes the data
    * received so far as a shorter stripe and releases its buffer.
    */

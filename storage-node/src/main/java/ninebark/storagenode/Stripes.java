@@ -43,6 +43,9 @@ public interface Stripes {
   /** Returns the CRC32C of a stripe as it is stored: compressed and encrypted. */
   long storedCrc32c(Extent extent) throws IOException;
 
+  /** Returns the bytes of an extent as they are stored: compressed and encrypted. */
+  byte[] storedBytes(Extent extent) throws IOException;
+
   /** Returns the packs on the same disks. */
   Packs packs();
 

@@ -33,6 +33,7 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
@@ -66,6 +67,11 @@ class IndexSnapshotsTest {
     }
 
     @Override
+    public byte[] storedBytes(Extent extent) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public long storedCrc32c(Extent extent) {
       throw new UnsupportedOperationException();
     }
@@ -93,6 +99,11 @@ class IndexSnapshotsTest {
     public StripeWriter write(StripeOwner owner, StripeKind kind) {
       var bytes = new ByteArrayOutputStream();
       return new StripeWriter() {
+        @Override
+        public void copy(StoredForm form, byte[] stored) {
+          throw new UnsupportedOperationException();
+        }
+
         @Override
         public void copy(Extent stripe) {
           throw new UnsupportedOperationException();

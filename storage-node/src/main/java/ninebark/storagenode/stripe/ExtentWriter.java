@@ -2,6 +2,7 @@ package ninebark.storagenode.stripe;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -16,6 +17,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DegradedStripe;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
+import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.StripeWriter;
@@ -65,7 +67,7 @@ final class ExtentWriter implements StripeWriter {
   private final ByteBuffer pending = ByteBuffer.allocate(PENDING_BYTES);
 
   /** The stripe to copy next. It waits for its successor, because the last one is different. */
-  private Optional<Extent> nextCopy = Optional.empty();
+  private Optional<Copy> nextCopy = Optional.empty();
 
   private int shortStripes;
 
@@ -77,6 +79,11 @@ final class ExtentWriter implements StripeWriter {
   private long crc64;
   private boolean finished;
   private boolean closed;
+
+  /** Starts to write a stripe that is encrypted already. */
+  private interface Copy {
+    void send(RecoveryRecord record) throws IOException;
+  }
 
   /** A buffer that is being filled. */
   private static final class StripeBuffer {
@@ -125,21 +132,50 @@ final class ExtentWriter implements StripeWriter {
   public void copy(Extent stripe) throws IOException {
     checkOpen();
     sendCopy(RecoveryRecord.NONE);
-    nextCopy = Optional.of(stripe);
+    nextCopy =
+        Optional.of(
+            record -> {
+              var buffer = nextLargeBuffer();
+              var stored = store.readStored(stripe, SharedBuffer.of(buffer.pool, buffer.buffer));
+              sendStored(StoredForm.of(stripe), stored.segment(), stored::release, record);
+            });
+  }
+
+  @Override
+  public void copy(StoredForm form, byte[] stored) throws IOException {
+    checkOpen();
+    sendCopy(RecoveryRecord.NONE);
+    nextCopy =
+        Optional.of(
+            record -> {
+              var buffer = nextLargeBuffer();
+              // A stripe cannot be split without its key, and this scheme may have more parity than
+              // its first one.
+              var memory =
+                  form.plainLength() <= buffer.bytes.limit() ? buffer.buffer : allocate(form);
+              memory.copyFrom(MemorySegment.ofArray(stored));
+              sendStored(form, memory, () -> buffer.pool.release(buffer.buffer), record);
+            });
+  }
+
+  private MemorySegment allocate(StoredForm form) {
+    long shardBytes = form.storedLength() / kind.scheme().k() + 2L * StripeShape.SHARD_TARGET_BYTES;
+    return Arena.ofAuto().allocate(shardBytes * kind.scheme().n(), 4 << 10);
+  }
+
+  private void sendStored(
+      StoredForm form, MemorySegment memory, Runnable release, RecoveryRecord record) {
+    send(
+        owner -> StripeWrite.copy(store, kind, owner, serials, memory, form, release),
+        form.length(),
+        record);
   }
 
   private void sendCopy(RecoveryRecord record) throws IOException {
     if (nextCopy.isPresent()) {
-      var from = nextCopy.get();
+      var copy = nextCopy.get();
       nextCopy = Optional.empty();
-      var buffer = nextLargeBuffer();
-      var stored = store.readStored(from, SharedBuffer.of(buffer.pool, buffer.buffer));
-      send(
-          owner ->
-              StripeWrite.copy(
-                  store, kind, owner, serials, stored.segment(), from, stored::release),
-          from.length(),
-          record);
+      copy.send(record);
     }
   }
 

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -270,11 +271,20 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   @Override
   public long storedCrc32c(Extent extent) throws IOException {
+    return withStored(extent, Crc.CRC32C::of);
+  }
+
+  @Override
+  public byte[] storedBytes(Extent extent) throws IOException {
+    return withStored(extent, stored -> stored.toArray(ValueLayout.JAVA_BYTE));
+  }
+
+  private <T> T withStored(Extent extent, Function<MemorySegment, T> reader) throws IOException {
     users.open();
     try {
       var stored = readStored(extent, SharedBuffer.from(largeStripeBuffers));
       try {
-        return Crc.CRC32C.of(stored.segment().asSlice(0, extent.storedLength()));
+        return reader.apply(stored.segment().asSlice(0, extent.storedLength()));
       } finally {
         stored.release();
       }
@@ -324,6 +334,11 @@ public final class StripeStore implements Stripes, AutoCloseable {
     @Override
     public long storedCrc32c(Extent extent) throws IOException {
       return store.storedCrc32c(extent);
+    }
+
+    @Override
+    public byte[] storedBytes(Extent extent) throws IOException {
+      return store.storedBytes(extent);
     }
 
     @Override

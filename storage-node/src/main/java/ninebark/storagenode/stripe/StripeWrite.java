@@ -32,6 +32,7 @@ import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
+import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
@@ -205,7 +206,7 @@ final class StripeWrite {
       StripeOwner owner,
       AtomicLong serials,
       MemorySegment buffer,
-      Extent from,
+      StoredForm from,
       Runnable release) {
     return new StripeWrite(
             store,

@@ -1,0 +1,248 @@
+package ninebark.gateway.remote.archive;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import ninebark.gateway.protocol.digest.Sha256;
+import ninebark.gateway.remote.provider.DamagedObjectException;
+import ninebark.gateway.remote.provider.Provider;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.WrongKeyException;
+
+/**
+ * Reads an archive, and verifies what it returns. Missing or changed bytes cause a {@link
+ * DamagedObjectException}. Threads: one.
+ */
+public final class Archive {
+  private static final int WINDOW_COUNT = 8;
+  private static final int MAX_WINDOW_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 256, 1 << 19, 4 << 20);
+
+  private final Provider provider;
+  private final DataCipher cipher;
+
+  /** Bytes that were read ahead, by pack; the least recently used first. */
+  private final SequencedMap<StripeId, Window> windows = new LinkedHashMap<>();
+
+  private record Window(int offset, ByteBuffer bytes) {
+    /** Returns true if the range is within so many lengths of the window from its start. */
+    boolean reaches(PackRange range, int lengths) {
+      return range.offset() >= offset && range.end() <= offset + (long) lengths * bytes.limit();
+    }
+  }
+
+  public Archive(Provider provider, DataCipher cipher) {
+    this.provider = provider;
+    this.cipher = cipher;
+  }
+
+  public Provider provider() {
+    return provider;
+  }
+
+  public DataCipher cipher() {
+    return cipher;
+  }
+
+  /** Lists the manifests, without verifying them. */
+  public NavigableMap<Instant, Provider.Listed> manifests() throws IOException {
+    return list(ArchiveFormat.MANIFESTS, ArchiveFormat::manifestOf);
+  }
+
+  /** Lists the packs, without verifying them. */
+  public NavigableMap<StripeId, Provider.Listed> packs() throws IOException {
+    return list(ArchiveFormat.PACKS, ArchiveFormat::packOf);
+  }
+
+  private <K extends Comparable<K>> NavigableMap<K, Provider.Listed> list(
+      String prefix, Function<String, Optional<K>> parser) throws IOException {
+    var all = new TreeMap<K, Provider.Listed>();
+    provider
+        .list(prefix)
+        .forEach(object -> parser.apply(object.name()).ifPresent(key -> all.put(key, object)));
+    return all;
+  }
+
+  /** Reads a manifest; empty after reporting its damage. */
+  public Optional<Manifest> manifest(Instant time, Consumer<String> damage) throws IOException {
+    var name = ArchiveFormat.name(time);
+    try {
+      var manifest =
+          ArchiveFormat.MANIFEST.open(
+              cipher, name, provider.read(name, 0, Provider.MAX_READ_BYTES));
+      if (manifest.time().equals(time)) {
+        return Optional.of(manifest);
+      }
+      damage.accept(
+          "%s: found the manifest of %s, expected %s".formatted(name, manifest.time(), time));
+    } catch (DamagedObjectException damaged) {
+      damage.accept(damaged.getMessage() + " (" + time + ")");
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the newest authentic manifest of these times, and reports the newer ones. */
+  public Optional<Manifest> newest(NavigableSet<Instant> times, Consumer<String> damage)
+      throws IOException {
+    for (var time : times.descendingSet()) {
+      var found = manifest(time, damage);
+      if (found.isPresent()) {
+        return found;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the manifest for a restore, and reports each sign that it is not the whole state of
+   * that moment.
+   */
+  public Manifest at(Optional<Instant> moment, Consumer<String> problems) throws IOException {
+    var times = manifests().navigableKeySet();
+    var until = moment.orElse(Instant.MAX);
+    if (times.floor(until) == null) {
+      throw new IOException(
+          times.isEmpty()
+              ? "found no backup at this address"
+              : "found nothing before %s: the backup begins at %s".formatted(until, times.first()));
+    }
+    var found =
+        newest(times.headSet(until, true), problems)
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "found no manifest that this root key can read; name the saved key with --key"));
+    if (found.finished().isAfter(until)) {
+      // It may have the very changes that the operator wants to undo.
+      return at(Optional.of(found.time().minusMillis(1)), problems);
+    }
+    if (times.higher(until) != null) {
+      manifest(times.higher(until), _ -> {})
+          .flatMap(Manifest::previous)
+          .filter(time -> time.isAfter(found.time()) && !times.contains(time))
+          .ifPresent(
+              time -> problems.accept(ArchiveFormat.name(time) + ": is missing (" + time + ")"));
+    }
+    if (!found.isComplete()) {
+      problems.accept(
+          "at "
+              + found.time()
+              + ", the backup was still catching up: objects may be missing or older");
+    }
+    // The listing makes hidden packs readable.
+    var _ = packs();
+    return found;
+  }
+
+  public StoreSettings settings(Manifest manifest) throws IOException {
+    return read(ArchiveFormat.SETTINGS, manifest.settings());
+  }
+
+  /** Returns the documents of all identities, with their secrets. */
+  public Map<String, String> identities(StoreSettings settings) throws IOException {
+    return read(ArchiveFormat.IDENTITIES, settings.identities()).byName();
+  }
+
+  public String document(List<PackRange> ranges) throws IOException {
+    return read(ArchiveFormat.DOCUMENT, ranges);
+  }
+
+  /**
+   * Returns the packs that a manifest references, each with the end of its last referenced range.
+   */
+  public Map<StripeId, Integer> packsOf(Manifest manifest) throws IOException {
+    var ends = new HashMap<StripeId, Integer>();
+    Consumer<PackRange> add = range -> ends.merge(range.pack(), range.end(), Math::max);
+    manifest.settings().forEach(add);
+    settings(manifest).ranges().forEach(add);
+    for (var run : manifest.runs()) {
+      run.table().forEach(add);
+      read(ArchiveFormat.TABLE, run.table())
+          .packs()
+          .forEach((pack, end) -> ends.merge(pack, end, Math::max));
+    }
+    return ends;
+  }
+
+  <T> T read(ArchiveFormat<T> format, List<PackRange> ranges) throws IOException {
+    var sealed = new ByteArrayOutputStream();
+    for (var range : ranges) {
+      sealed.writeBytes(read(range));
+    }
+    return format.open(cipher, ArchiveFormat.name(ranges.getFirst().pack()), sealed.toByteArray());
+  }
+
+  /** Reads a range. Neighbouring ranges share requests. */
+  public byte[] read(PackRange range) throws IOException {
+    var name = ArchiveFormat.name(range.pack());
+    var bytes =
+        range.length() >= MAX_WINDOW_BYTES
+            ? provider.read(name, range.offset(), range.length())
+            : readAhead(name, range);
+    if (bytes.length != range.length()) {
+      throw new DamagedObjectException(name, "is truncated");
+    }
+    if (range.sha256().filter(expected -> !expected.equals(Sha256.hex(bytes))).isPresent()) {
+      throw new DamagedObjectException(name, "was changed");
+    }
+    return bytes;
+  }
+
+  private byte[] readAhead(String name, PackRange range) throws IOException {
+    var window = windows.get(range.pack());
+    if (window == null || !window.reaches(range, 1)) {
+      int ahead = window != null && window.reaches(range, 4) ? 8 * window.bytes.limit() : 64 << 10;
+      window =
+          new Window(
+              range.offset(),
+              ByteBuffer.wrap(
+                  provider.read(
+                      name, range.offset(), Math.clamp(ahead, range.length(), MAX_WINDOW_BYTES))));
+    }
+    windows.putLast(range.pack(), window);
+    if (windows.size() > WINDOW_COUNT) {
+      windows.pollFirstEntry();
+    }
+    int from = range.offset() - window.offset;
+    var bytes = new byte[Math.min(range.length(), window.bytes.limit() - from)];
+    window.bytes.get(from, bytes);
+    return bytes;
+  }
+
+  /** Reads a whole pack of the {@link ManifestWriter}, and compares it with its trailer. */
+  public void verify(StripeId pack, long length) throws IOException {
+    var name = ArchiveFormat.name(pack);
+    long end = length - ArchiveFormat.TRAILER_BYTES;
+    if (end < 1 || end > PackWriter.MAX_BYTES) {
+      throw new DamagedObjectException(name, "has a wrong length");
+    }
+    var digest = ArchiveFormat.startDigest(pack);
+    for (long at = 0; at < end; at += PackWriter.PIECE_BYTES) {
+      digest.update(provider.read(name, at, (int) Math.min(PackWriter.PIECE_BYTES, end - at)));
+    }
+    var trailer =
+        Arrays.copyOf(
+            provider.read(name, end, ArchiveFormat.TRAILER_BYTES), ArchiveFormat.TRAILER_BYTES);
+    try {
+      if (!Arrays.equals(digest.digest(), ArchiveFormat.trailerKey(cipher).decrypt(trailer))) {
+        throw new DamagedObjectException(name, "was changed");
+      }
+    } catch (WrongKeyException _) {
+      throw new DamagedObjectException(name, "was changed or truncated");
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package ninebark.gateway.remote.provider;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** A folder in another store, whose objects are never overwritten. Threads: safe. */
+public interface Provider extends AutoCloseable {
+  /** The most bytes of one read. */
+  int MAX_READ_BYTES = 8 << 20;
+
+  /**
+   * An object as it was first written.
+   *
+   * @param version present if the bucket has versioning
+   * @param isHidden true if a later version or a delete marker covers it
+   */
+  record Listed(String name, long length, Optional<String> version, boolean isHidden) {}
+
+  /**
+   * Creates an object. A name is used for one content only.
+   *
+   * @param lockedUntil the end of its retention in compliance mode
+   */
+  void create(String name, List<byte[]> content, Optional<Instant> lockedUntil) throws IOException;
+
+  /**
+   * Reads a range, which is shorter if the object ends before.
+   *
+   * @throws DamagedObjectException if the object is missing, or ends before the offset
+   */
+  byte[] read(String name, long offset, int length) throws IOException;
+
+  /** Lists objects by name. Hidden objects can be read from then on. */
+  List<Listed> list(String prefix) throws IOException;
+
+  /** Deletes an object. Returns false if a lock or a missing right prevents that. */
+  boolean delete(Listed object) throws IOException;
+
+  /** Extends the lock of an object, unless it is longer. */
+  void lock(Listed object, Instant until) throws IOException;
+
+  @Override
+  void close();
+}

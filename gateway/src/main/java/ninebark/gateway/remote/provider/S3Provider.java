@@ -1,0 +1,293 @@
+package ninebark.gateway.remote.provider;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.client.S3Client;
+import ninebark.gateway.client.S3Client.RequestRefusedException;
+import ninebark.gateway.client.StoreAddress;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.http.message.Headers;
+import ninebark.gateway.http.message.PercentCoding;
+import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.digest.Md5;
+
+/**
+ * A provider that speaks S3. Each response has a limit of size and time. In a bucket with
+ * versioning, the oldest version of a name counts: Object Lock protects versions, but does not
+ * prevent newer ones.
+ */
+public final class S3Provider implements Provider {
+  private static final int ATTEMPTS = 3;
+
+  /** Enough for a full pack at 1 Mbit/s. */
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** Keeps a listing within a quarter of the heap. */
+  private static final long MAX_LISTED = Runtime.getRuntime().maxMemory() / 1024;
+
+  private static final int MAX_NAME_CHARACTERS = 128;
+
+  /** Statuses of providers that lack a feature or a setting, or do not show it to this key. */
+  private static final Set<Integer> NO_SETTING = Set.of(400, 403, 404, 405, 501);
+
+  private final StoreAddress address;
+  private final S3Client client;
+  private final S3Client writing;
+
+  /** The versions of hidden objects, by name. */
+  private final Map<String, String> originals = new ConcurrentHashMap<>();
+
+  private interface Call<T> {
+    T run() throws IOException, InterruptedException;
+  }
+
+  public S3Provider(ProviderAccess access) throws IOException {
+    address = StoreAddress.parse("address", URI.create(access.url()));
+    if (!address.hasBucket()) {
+      throw new IOException(access + ": found no bucket, expected https://HOST/BUCKET[/FOLDER]");
+    }
+    var key = new ClientKey(access.accessKeyId(), access.secret(), Optional.empty());
+    client = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, TIMEOUT);
+    writing = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, WRITE_TIMEOUT);
+  }
+
+  private <T> T call(Call<T> request) throws IOException {
+    try {
+      return request.run();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for " + address.endpoint());
+    } catch (S3Exception | NumberFormatException | DateTimeException malformed) {
+      throw new IOException(address.endpoint() + ": sent an invalid document", malformed);
+    }
+  }
+
+  /** Returns nothing if the provider responds with one of these statuses. */
+  private <T> Optional<T> callUnless(Set<Integer> statuses, Call<T> request) throws IOException {
+    try {
+      return Optional.of(call(request));
+    } catch (RequestRefusedException refused) {
+      if (statuses.contains(refused.status())) {
+        return Optional.empty();
+      }
+      throw refused;
+    }
+  }
+
+  private String bucket() {
+    return "/" + address.bucket();
+  }
+
+  private String target(String name, Optional<String> version) {
+    return S3Client.path(address.bucket(), address.folder() + name)
+        + version.map(id -> "?versionId=" + PercentCoding.encode(id)).orElse("");
+  }
+
+  /** Creates the bucket, unless it exists. */
+  public void createBucket() throws IOException {
+    var probe =
+        bucket() + "?list-type=2&max-keys=1&prefix=" + PercentCoding.encode(address.folder());
+    if (callUnless(Set.of(404), () -> client.document(probe)).isEmpty()) {
+      var _ = call(() -> client.send("PUT", bucket(), Headers.EMPTY, BodyHandlers.discarding()));
+    }
+  }
+
+  public boolean hasObjectLock() throws IOException {
+    return hasSetting("object-lock", "ObjectLockEnabled");
+  }
+
+  private boolean hasSetting(String setting, String element) throws IOException {
+    return callUnless(
+            NO_SETTING,
+            () -> client.document(bucket() + "?" + setting + "=").optional(element).isPresent())
+        .orElse(false);
+  }
+
+  @Override
+  public void create(String name, List<byte[]> content, Optional<Instant> lockedUntil)
+      throws IOException {
+    var md5 = Md5.jdk();
+    content.forEach(md5::update);
+    long length = content.stream().mapToLong(piece -> piece.length).sum();
+    var digest = md5.digest();
+    var headers = Headers.builder().add("content-md5", Base64.getEncoder().encodeToString(digest));
+    lockedUntil.ifPresent(
+        until ->
+            headers
+                .add("x-amz-object-lock-mode", "COMPLIANCE")
+                .add("x-amz-object-lock-retain-until-date", text(until)));
+    var plain = headers.build();
+    var conditional = plain.and(Headers.builder().add("if-none-match", "*").build());
+    try {
+      put(name, conditional, content, length);
+    } catch (RequestRefusedException refused) {
+      if (refused.status() == 501) {
+        put(name, plain, content, length);
+      } else if (refused.status() != 412 || !Arrays.equals(digest, md5(name, length))) {
+        // With the same bytes, only the response to an earlier attempt was lost.
+        throw refused;
+      }
+    }
+  }
+
+  private void put(String name, Headers headers, List<byte[]> content, long length)
+      throws IOException {
+    var _ =
+        call(
+            () ->
+                writing.send(
+                    "PUT",
+                    target(name, Optional.empty()),
+                    headers,
+                    () ->
+                        BodyPublishers.fromPublisher(BodyPublishers.ofByteArrays(content), length),
+                    BodyHandlers.discarding()));
+  }
+
+  private byte[] md5(String name, long length) throws IOException {
+    var md5 = Md5.jdk();
+    for (long at = 0; at < length; at += MAX_READ_BYTES) {
+      md5.update(read(name, at, MAX_READ_BYTES));
+    }
+    return md5.digest();
+  }
+
+  private static String text(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  @Override
+  public byte[] read(String name, long offset, int length) throws IOException {
+    var range =
+        Headers.builder().add("range", "bytes=" + offset + "-" + (offset + length - 1)).build();
+    var target = target(name, Optional.ofNullable(originals.get(name)));
+    var bytes =
+        callUnless(
+                Set.of(404, 416),
+                () -> client.send("GET", target, range, BodyHandlers.ofByteArray()).body())
+            .orElseThrow(() -> new DamagedObjectException(name, "is missing or truncated"));
+    if (bytes.length > length) {
+      throw new IOException(
+          "%s: found %d bytes, expected at most %d".formatted(name, bytes.length, length));
+    }
+    return bytes;
+  }
+
+  @Override
+  public List<Listed> list(String prefix) throws IOException {
+    boolean hasVersions = hasSetting("versioning", "Status");
+    var all = call(() -> list(prefix, hasVersions));
+    all.stream()
+        .filter(Listed::isHidden)
+        .forEach(object -> object.version().ifPresent(id -> originals.put(object.name(), id)));
+    return all;
+  }
+
+  private List<Listed> list(String prefix, boolean hasVersions)
+      throws IOException, InterruptedException {
+    var first =
+        bucket()
+            + (hasVersions ? "?versions=" : "?list-type=2")
+            + "&prefix="
+            + PercentCoding.encode(address.folder() + prefix);
+    var found = new TreeMap<String, Listed>();
+    var marker = "";
+    for (long pages = 0; pages < MAX_LISTED / 100 && found.size() < MAX_LISTED; pages++) {
+      var page = client.document(first + marker);
+      for (var element : page.all(hasVersions ? "Version" : "Contents")) {
+        // Older versions come later.
+        listed(element, prefix).ifPresent(object -> found.put(object.name(), object));
+      }
+      if (!page.required("IsTruncated").equals("true")) {
+        return List.copyOf(found.values());
+      }
+      marker =
+          hasVersions
+              ? parameter("key-marker", page, "NextKeyMarker")
+                  + parameter("version-id-marker", page, "NextVersionIdMarker")
+              : parameter("continuation-token", page, "NextContinuationToken");
+    }
+    throw new IOException(
+        "%s: lists more than the %d objects that fit into this heap"
+            .formatted(address.endpoint(), MAX_LISTED));
+  }
+
+  private static String parameter(String name, XmlElement page, String element) {
+    return page.optional(element)
+        .filter(value -> !value.isEmpty())
+        .map(value -> "&" + name + "=" + PercentCoding.encode(value))
+        .orElse("");
+  }
+
+  private Optional<Listed> listed(XmlElement element, String prefix) {
+    var key = element.required("Key");
+    var version = element.optional("VersionId");
+    if (!key.startsWith(address.folder() + prefix)
+        || key.length() > address.folder().length() + MAX_NAME_CHARACTERS
+        || version.orElse("").length() > MAX_NAME_CHARACTERS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Listed(
+            key.substring(address.folder().length()),
+            Long.parseLong(element.required("Size")),
+            version,
+            element.optional("IsLatest").filter("false"::equals).isPresent()));
+  }
+
+  @Override
+  public boolean delete(Listed object) throws IOException {
+    var target = target(object.name(), object.version());
+    return callUnless(
+            Set.of(400, 403),
+            () -> client.send("DELETE", target, Headers.EMPTY, BodyHandlers.discarding()))
+        .isPresent();
+  }
+
+  @Override
+  public void lock(Listed object, Instant until) throws IOException {
+    var target =
+        target(object.name(), object.version())
+            + (object.version().isPresent() ? "&" : "?")
+            + "retention=";
+    var document =
+        XmlWriter.document("Retention", 256)
+            .text("Mode", "COMPLIANCE")
+            .text("RetainUntilDate", text(until))
+            .close("Retention")
+            .bytes();
+    try {
+      var _ = call(() -> client.send("PUT", target, Headers.EMPTY, document));
+    } catch (RequestRefusedException refused) {
+      if (call(() -> Instant.parse(client.document(target).required("RetainUntilDate")))
+          .isBefore(until)) {
+        throw refused;
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    writing.close();
+  }
+}
