@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 
 /**
@@ -32,6 +33,10 @@ public interface ShardDisk extends AutoCloseable {
    * emptied or replaced and has lost its shards.
    */
   UUID incarnation();
+
+  default DeviceClass deviceClass() {
+    return DeviceClass.FLASH;
+  }
 
   default Drive drive() {
     return Drive.UNKNOWN;
@@ -80,11 +85,16 @@ public interface ShardDisk extends AutoCloseable {
    * Starts to read bytes that the caller authenticates. They may be others than were written.
    *
    * @param into native memory, in use until {@code onEnd} is called
+   * @param ahead the range of the shard that the caller needs soon
    * @param onEnd gets the failure, or nothing on success. Must not block
    * @return false if the disk offers only {@link #read}; {@code onEnd} is not called then
    */
   default boolean startUncheckedRead(
-      ShardKey key, int offset, MemorySegment into, Consumer<Optional<IOException>> onEnd)
+      ShardKey key,
+      int offset,
+      MemorySegment into,
+      ReadAhead ahead,
+      Consumer<Optional<IOException>> onEnd)
       throws IOException {
     return false;
   }

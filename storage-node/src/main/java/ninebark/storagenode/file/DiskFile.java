@@ -28,6 +28,11 @@ public interface DiskFile extends Closeable {
    */
   boolean readCached(MemorySegment into, long position);
 
+  /**
+   * Starts to read exactly this range into the page cache, with one seek. May wait for the disk.
+   */
+  default void readAhead(long from, long to) throws IOException {}
+
   /** Writes the remaining bytes of all buffers, one after the other, from {@code position}. */
   void write(List<ByteBuffer> from, long position) throws IOException;
 

@@ -30,6 +30,9 @@ final class OpenFiles {
    */
   private final LinkedHashSet<OpenFile> idle = new LinkedHashSet<>();
 
+  /** Held while the requests of one range are queued, so that no other range comes between them. */
+  private final Object readAheadLock = new Object();
+
   OpenFiles(int maxIdle) {
     this.maxIdle = maxIdle;
   }
@@ -131,6 +134,14 @@ final class OpenFiles {
           }
         }
         opened.ifPresent(CachedFile::close);
+      }
+    }
+
+    /** Starts to load a range into the page cache. Called within {@link #use}. */
+    void readAhead(long from, long to) {
+      openForCachedReads();
+      synchronized (readAheadLock) {
+        cached.ifPresent(file -> file.load(from, to));
       }
     }
 

@@ -58,6 +58,15 @@ final class RealDiskFile implements DiskFile {
     return file.readCached(into, position);
   }
 
+  @Override
+  public void readAhead(long from, long to) throws IOException {
+    file.use(
+        channel -> {
+          file.readAhead(from, to);
+          return channel;
+        });
+  }
+
   private static int read(FileChannel channel, ByteBuffer into, long position) throws IOException {
     int start = into.position();
     while (into.hasRemaining()) {

@@ -16,8 +16,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.DiskOfflineException;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
@@ -43,6 +45,9 @@ final class DiskReader {
 
   /** The most reads that wait for a thread; further callers block. */
   private static final int QUEUE_LENGTH = 256;
+
+  /** Shorter checked reads are left to Linux, which also reads ahead into neighbouring shards. */
+  private static final int LONG_READ_BYTES = 512 << 10;
 
   private final DiskIdentity identity;
   private final ShardIndex index;
@@ -86,10 +91,83 @@ final class DiskReader {
         () -> {
           trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
           var bytes = into.asByteBuffer();
-          attempt(key, (file, location, header) -> read(file, location, header, offset, bytes));
+          attempt(
+              key,
+              (file, location) -> {
+                if (bytes.remaining() >= LONG_READ_BYTES) {
+                  readAheadBlocks(file, location, offset, bytes.remaining());
+                }
+                return read(file, location, header(file, location, key), offset, bytes);
+              });
           metrics.readBytes.increment((double) into.byteSize());
           return true;
         });
+  }
+
+  /** Reads ahead the blocks of a range, and the header with their checksums if it is near. */
+  private static void readAheadBlocks(DiskFile file, ShardLocation location, int offset, int length)
+      throws IOException {
+    long block = BlockChecksums.BLOCK_BYTES;
+    long end = Math.min(location.shardBytes(), Math.ceilDiv((long) offset + length, block) * block);
+    file.readAhead(
+        offset < ReadAhead.MAX_GAP_BYTES
+            ? location.position().offset()
+            : location.bodyOffset() + offset / block * block,
+        location.bodyOffset() + end);
+  }
+
+  /** Starts a read without the record's header. Returns false if the queue is full or closed. */
+  boolean startUnchecked(
+      ShardKey key,
+      int offset,
+      MemorySegment into,
+      ReadAhead ahead,
+      Consumer<Optional<IOException>> onEnd) {
+    if (!waiting.tryAcquire()) {
+      return false;
+    }
+    var trace = Trace.current();
+    long queued = System.nanoTime();
+    try {
+      readers.execute(
+          () -> {
+            Optional<IOException> failure = Optional.empty();
+            try {
+              trace.add(StepKind.DISK_QUEUE, identity.disk(), queued);
+              readUnchecked(key, offset, into, ahead);
+            } catch (IOException expected) {
+              failure = Optional.of(expected);
+            } catch (RuntimeException bug) {
+              failure = Optional.of(new IOException("internal error while reading a shard", bug));
+            } finally {
+              waiting.release();
+              onEnd.accept(failure);
+            }
+          });
+      return true;
+    } catch (RejectedExecutionException _) {
+      waiting.release();
+      return false;
+    }
+  }
+
+  /** Counts no damage, because a checked read follows each failure. */
+  private void readUnchecked(ShardKey key, int offset, MemorySegment into, ReadAhead ahead)
+      throws IOException {
+    var location = locate(key);
+    int length = (int) into.byteSize();
+    var file = log.file(location.position().container());
+    if (file.isPresent() && offset <= location.shardBytes() - length) {
+      var range = ahead.within(0, location.shardBytes()).around(offset, length);
+      long body = location.bodyOffset();
+      file.get().readAhead(body + range.from(), body + range.to());
+      if (file.get().read(into.asByteBuffer(), body + offset) == length) {
+        metrics.readBytes.increment(length);
+        return;
+      }
+    }
+    throw new IOException(
+        identity.disk() + ": shard " + key + ": the range is not in its container");
   }
 
   /**
@@ -107,10 +185,11 @@ final class DiskReader {
 
   private boolean readCached(
       DiskFile file, ShardLocation location, int offset, MemorySegment into) {
-    // Linux begins to read what is not in memory. If the disk has stalled, that could wait as well.
+    // Without mincore, Linux begins to read what is not in memory. If the disk has stalled, that
+    // could wait.
     if (waiting.availablePermits() <= QUEUE_LENGTH
         || offset > location.shardBytes() - into.byteSize()
-        || !file.readCached(into, location.position().offset() + location.headerBytes() + offset)) {
+        || !file.readCached(into, location.bodyOffset() + offset)) {
       return false;
     }
     metrics.readBytes.increment((double) into.byteSize());
@@ -118,7 +197,7 @@ final class DiskReader {
   }
 
   ShardLabel label(ShardKey key) throws IOException {
-    return onReader(() -> attempt(key, (_, _, shard) -> shard.label()));
+    return onReader(() -> attempt(key, (file, location) -> header(file, location, key).label()));
   }
 
   boolean matches(ShardKey key, MemorySegment bytes) throws IOException {
@@ -127,8 +206,9 @@ final class DiskReader {
         () ->
             attempt(
                 key,
-                (_, _, shard) ->
-                    shard.bodyBytes() == bytes.byteSize() && shard.checksums().equals(checksums)));
+                (file, location) ->
+                    header(file, location, key).checksums().equals(checksums)
+                        && location.shardBytes() == bytes.byteSize()));
   }
 
   List<StoredShard> list(Optional<ShardKey> after, int limit) throws IOException {
@@ -150,20 +230,22 @@ final class DiskReader {
   }
 
   private interface Use<T> {
-    T apply(DiskFile file, ShardLocation location, ContainerRecord.Shard shard) throws IOException;
+    T apply(DiskFile file, ShardLocation location) throws IOException;
+  }
+
+  private ShardLocation locate(ShardKey key) throws IOException {
+    return index
+        .find(key)
+        .orElseThrow(() -> new ShardMissingException(identity.disk() + ": no such shard: " + key));
   }
 
   private <T> T attempt(ShardKey key, Use<T> use) throws IOException {
     for (int attempt = 1; ; attempt++) {
-      var location =
-          index
-              .find(key)
-              .orElseThrow(
-                  () -> new ShardMissingException(identity.disk() + ": no such shard: " + key));
+      var location = locate(key);
       var file = log.file(location.position().container());
       try {
         if (file.isPresent()) {
-          return use.apply(file.get(), location, header(file.get(), location, key));
+          return use.apply(file.get(), location);
         }
       } catch (ClosedChannelException | NoSuchFileException _) {
         // The container was deleted during the read. Compaction has moved the shard, or a user has
@@ -206,7 +288,7 @@ final class DiskReader {
           "shard: found the range %s to %s, expected at most %s"
               .formatted(offset, offset + length, shard.bodyBytes()));
     }
-    long body = location.position().offset() + location.headerBytes();
+    long body = location.bodyOffset();
     int blockBytes = BlockChecksums.BLOCK_BYTES;
     int at = offset;
     int rangeEnd = offset + length;

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFault;
@@ -20,6 +21,7 @@ import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -260,6 +262,16 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   }
 
   @Override
+  public boolean startUncheckedRead(
+      ShardKey key,
+      int offset,
+      MemorySegment into,
+      ReadAhead ahead,
+      Consumer<Optional<IOException>> onEnd) {
+    return reader.startUnchecked(key, offset, into, ahead, onEnd);
+  }
+
+  @Override
   public Optional<CachedShard> cached(ShardKey key) {
     return reader.cached(key);
   }
@@ -333,6 +345,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     }
   }
 
+  @Override
   public DeviceClass deviceClass() {
     return files.deviceClass();
   }

@@ -28,7 +28,7 @@ final class CachedStripe {
   private final Map<Integer, CachedShard> shards = new HashMap<>();
   private Optional<byte[]> tags = Optional.empty();
 
-  /** True once some bytes were not in memory, or not as they were encrypted. */
+  /** True once some bytes were not as they were encrypted. */
   private boolean failed;
 
   CachedStripe(StripeStore store, DataCipher cipher, DataCipher.StripeKey key, Extent extent) {
@@ -47,12 +47,12 @@ final class CachedStripe {
   boolean fetch(int start, int length, MemorySegment into) {
     if (!failed) {
       try {
-        failed = !tryFetch(start, length, into);
+        return tryFetch(start, length, into);
       } catch (IOException _) {
         failed = true;
       }
     }
-    return !failed;
+    return false;
   }
 
   private boolean tryFetch(int start, int length, MemorySegment into) throws IOException {

@@ -14,6 +14,7 @@ import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.placement.GroupChoice;
 
 /**
@@ -35,7 +36,7 @@ final class ClusterDisks {
     this.map = map;
     this.disks = disks;
     usage = new DiskUsage(disks);
-    health = new DiskHealth(config);
+    health = new DiskHealth(config, this::isSpinning);
   }
 
   Optional<ShardDisk> disk(DiskId id) {
@@ -76,6 +77,10 @@ final class ClusterDisks {
   /** Returns the same, optionally also for a full disk. */
   boolean takesWrites(DiskId id, boolean mayBeFull) {
     return takesWrites(id) || (mayBeFull && hasState(id, DiskState.FULL) && !health.isAvoided(id));
+  }
+
+  boolean isSpinning(DiskId id) {
+    return disk(id).filter(disk -> disk.deviceClass() == DeviceClass.HDD).isPresent();
   }
 
   boolean hasState(DiskId id, DiskState state) {

@@ -5,6 +5,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 
 /** Reads ranges of a compressed stripe; decompresses only the frames that contain them. */
 final class CompressedStripe implements StripeRanges {
@@ -15,10 +16,10 @@ final class CompressedStripe implements StripeRanges {
   /** Read together with the first range. */
   private Optional<FrameTable> table = Optional.empty();
 
-  CompressedStripe(StripeStore store, DataCipher cipher, Extent extent) {
+  CompressedStripe(StripeStore store, DataCipher cipher, Extent extent, ReadAhead ahead) {
     this.store = store;
     this.extent = extent;
-    compressed = new EncryptedStripe(store, cipher, extent);
+    compressed = new EncryptedStripe(store, cipher, extent, ahead);
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import ninebark.storagenode.DiskId;
 
 /**
@@ -19,9 +20,13 @@ final class DiskHealth {
   private static final int SLOW_FACTOR = 8;
   private static final int SLOW_READ_LIMIT = 4;
 
+  /** A spinning drive takes this long for a few queued reads. Hedging sooner only adds seeks. */
+  private static final long SPINNING_HEDGE_NANOS = 250_000_000;
+
   private record Backoff(long untilNanos, Duration length) {}
 
   private final StripeConfig.Internal config;
+  private final Predicate<DiskId> isSpinning;
   private final ConcurrentMap<DiskId, Backoff> backoffs = new ConcurrentHashMap<>();
 
   /** The time since when a disk has not responded to reads. It starts with a slow read. */
@@ -38,7 +43,8 @@ final class DiskHealth {
   /** The remaining number of additional reads for hedging, in hundredths. */
   private final AtomicLong hedgeBudget = new AtomicLong(HEDGE_BURST * 100L);
 
-  DiskHealth(StripeConfig.Internal config) {
+  DiskHealth(StripeConfig.Internal config, Predicate<DiskId> isSpinning) {
+    this.isSpinning = isSpinning;
     this.config = config;
   }
 
@@ -90,7 +96,7 @@ final class DiskHealth {
     if (!unansweredSince.isEmpty()) {
       unansweredSince.remove(disk);
     }
-    if (nanos > SLOW_FACTOR * hedgeDelayNanos()) {
+    if (nanos > SLOW_FACTOR * hedgeDelayNanos() && nanos > hedgeDelayNanos(disk)) {
       if (slowReads.merge(disk, 1, Integer::sum) >= SLOW_READ_LIMIT) {
         slowReads.remove(disk);
         reportFailure(disk);
@@ -110,7 +116,11 @@ final class DiskHealth {
   }
 
   /** Returns the duration after which a read counts as slow. */
-  synchronized long hedgeDelayNanos() {
+  long hedgeDelayNanos(DiskId disk) {
+    return Math.max(hedgeDelayNanos(), isSpinning.test(disk) ? SPINNING_HEDGE_NANOS : 0);
+  }
+
+  private synchronized long hedgeDelayNanos() {
     return Math.max(config.minHedgeDelay().toNanos(), (long) (readNanos + 4 * deviationNanos));
   }
 

@@ -8,6 +8,7 @@ import java.util.Optional;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.stripe.RangeFetch.Range;
 
@@ -20,11 +21,13 @@ final class EncryptedStripe implements StripeRanges {
   private final DataCipher.StripeKey key;
   private final CachedStripe cached;
   private final Extent extent;
+  private final ReadAhead ahead;
 
   /** The tags of all blocks, which are read together with the first range. */
   private Optional<byte[]> tags = Optional.empty();
 
-  EncryptedStripe(StripeStore store, DataCipher cipher, Extent extent) {
+  EncryptedStripe(StripeStore store, DataCipher cipher, Extent extent, ReadAhead ahead) {
+    this.ahead = ahead;
     this.store = store;
     this.cipher = cipher;
     this.extent = extent;
@@ -69,7 +72,9 @@ final class EncryptedStripe implements StripeRanges {
     if (cached.fetch(start, blockBytes, into.segment())) {
       return into;
     }
-    var unchecked = fetch(start, blockBytes, RangeFetch.Check.CALLER, into);
+    // The first range of a compressed stripe is at its end.
+    var unread = tags.isEmpty() ? ahead : ahead.after(extent.offset() + start);
+    var unchecked = fetch(start, blockBytes, new ReadCheck.ByCaller(unread), into);
     try {
       decrypt(unchecked, start, blockBytes);
       return unchecked;
@@ -80,7 +85,7 @@ final class EncryptedStripe implements StripeRanges {
       unchecked.release();
       throw failure;
     }
-    var checked = fetch(start, blockBytes, RangeFetch.Check.DISKS, unchecked);
+    var checked = fetch(start, blockBytes, ReadCheck.DISKS, unchecked);
     try {
       decrypt(checked, start, blockBytes);
       return checked;
@@ -93,7 +98,7 @@ final class EncryptedStripe implements StripeRanges {
   /**
    * Reads encrypted blocks, and the tags with the first ones. Releases the memory if this fails.
    */
-  private SharedBuffer fetch(int start, int blockBytes, RangeFetch.Check check, SharedBuffer into)
+  private SharedBuffer fetch(int start, int blockBytes, ReadCheck check, SharedBuffer into)
       throws IOException {
     int plainLength = extent.plainLength();
     int tagBytes = EncryptedLength.tagBytes(plainLength);

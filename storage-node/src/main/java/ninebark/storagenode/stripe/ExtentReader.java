@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.trace.Trace;
 
@@ -93,10 +95,35 @@ final class ExtentReader implements StripeReader {
       stripe =
           Optional.of(
               extent.isCompressed()
-                  ? new CompressedStripe(store, cipher, extent)
-                  : new EncryptedStripe(store, cipher, extent));
+                  ? new CompressedStripe(store, cipher, extent, readAhead())
+                  : new EncryptedStripe(store, cipher, extent, readAhead()));
     }
     return stripe.get();
+  }
+
+  /**
+   * Returns the bytes of the current stripe that are still needed, with adjacent members of a pack.
+   */
+  private ReadAhead readAhead() {
+    var first = extents.get(extentIndex);
+    if (first.isCompressed() && offsetInExtent > 0) {
+      return ReadAhead.NONE;
+    }
+    int block = EncryptedLength.BLOCK_BYTES;
+    int end = first.offset();
+    long needed = offsetInExtent + left;
+    for (var extent : extents.subList(extentIndex, extents.size())) {
+      if (needed <= 0 || !extent.stripe().equals(first.stripe()) || extent.offset() != end) {
+        break;
+      }
+      if (needed >= extent.length()) {
+        end += extent.storedLength();
+      } else if (!extent.isCompressed()) {
+        end += Math.min(extent.storedLength(), Math.ceilDiv((int) needed, block) * block);
+      }
+      needed -= extent.length();
+    }
+    return new ReadAhead(first.offset() + offsetInExtent / block * block, end);
   }
 
   private int nextLength() {

@@ -158,7 +158,7 @@ final class PackStore implements Packs {
               store,
               extent,
               List.of(new RangeFetch.Range(at, length)),
-              RangeFetch.Check.DISKS,
+              ReadCheck.DISKS,
               SharedBuffer.from(readBuffers));
       try {
         into.accept(piece.segment().asSlice(0, length).asByteBuffer());

@@ -25,24 +25,16 @@ final class RangeFetch {
   /** A range of one shard. */
   private record Part(int shard, int offset, int length, int at) {}
 
-  /** The one who notices bytes that differ from the written ones. */
-  enum Check {
-    /** The disks, by checksums. */
-    DISKS,
-    /** The caller, who authenticates them. Then the disks need not check bytes in memory. */
-    CALLER
-  }
-
   private record ReadResult(Part part, Optional<IOException> failure) {}
 
   private final StripeStore store;
   private final Extent extent;
   private final PlacementGroup group;
-  private final Check check;
+  private final ReadCheck check;
   private final List<Part> parts = new ArrayList<>();
 
   private RangeFetch(
-      StripeStore store, Extent extent, PlacementGroup group, List<Range> ranges, Check check) {
+      StripeStore store, Extent extent, PlacementGroup group, List<Range> ranges, ReadCheck check) {
     this.check = check;
     this.store = store;
     this.extent = extent;
@@ -67,7 +59,7 @@ final class RangeFetch {
    * this fails.
    */
   static SharedBuffer fetch(
-      StripeStore store, Extent extent, List<Range> ranges, Check check, SharedBuffer first)
+      StripeStore store, Extent extent, List<Range> ranges, ReadCheck check, SharedBuffer first)
       throws IOException {
     try {
       var group = store.disks.group(extent.group());
@@ -95,7 +87,9 @@ final class RangeFetch {
       }
     }
     long began = System.nanoTime();
-    long hedgeDelay = store.disks.health.hedgeDelayNanos();
+    long hedgeDelay =
+        store.disks.health.hedgeDelayNanos(
+            group.disks().get(parts.isEmpty() ? 0 : parts.getFirst().shard));
     long hedgeAt = began + hedgeDelay;
     long timeoutAt = began + store.config.internal().readTimeout().toNanos();
     while (!waiting.isEmpty()) {
@@ -142,11 +136,11 @@ final class RangeFetch {
         };
     var disk = group.disks().get(part.shard);
     var memory = into.segment().asSlice(part.at, part.length);
-    switch (check) {
-      case DISKS -> store.shards.start(extent, part.shard, disk, part.offset, memory, onEnd);
-      case CALLER ->
-          store.shards.startUnchecked(extent, part.shard, disk, part.offset, memory, onEnd);
-    }
+    store.shards.start(extent, part.shard, disk, part.offset, memory, checkOf(part), onEnd);
+  }
+
+  private ReadCheck checkOf(Part part) {
+    return check.ofShard(part.shard, extent.shardBytes());
   }
 
   /** Reconstructs the parts of slow reads, if memory and hedging budget allow. */
@@ -218,7 +212,8 @@ final class RangeFetch {
     }
     for (var part : wanted) {
       try {
-        new ShardReconstruction(store, extent, group, part.shard, excluded.without(part.shard))
+        new ShardReconstruction(
+                store, extent, group, part.shard, excluded.without(part.shard), checkOf(part))
             .reconstruct(part.offset, into.asSlice(part.at, part.length));
       } catch (UnreadableException failure) {
         // Not enough other shards can be read, so the avoided disk is tried after all.

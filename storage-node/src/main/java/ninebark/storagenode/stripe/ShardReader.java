@@ -11,6 +11,7 @@ import ninebark.storagenode.DamageListener.Finding;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
@@ -22,10 +23,28 @@ import ninebark.storagenode.trace.Trace;
  */
 record ShardReader(
     ClusterDisks disks, StripeMetrics metrics, DamageListener listener, UseCount users) {
-  /**
-   * Starts a read on its own virtual thread. The listener gets the failure, or nothing on success.
-   */
+  /** Starts a read. The listener gets the failure, or nothing on success, and must not block. */
   void start(
+      Extent extent,
+      int shard,
+      DiskId id,
+      int offset,
+      MemorySegment into,
+      ReadCheck check,
+      Consumer<Optional<IOException>> onEnd) {
+    users.retain();
+    try {
+      if (!(check instanceof ReadCheck.ByCaller(var ahead)
+          && tryStartUnchecked(extent, shard, id, offset, into, ahead, onEnd))) {
+        startChecked(extent, shard, id, offset, into, onEnd);
+      }
+    } finally {
+      users.release();
+    }
+  }
+
+  /** Starts an ordinary read on its own virtual thread. */
+  private void startChecked(
       Extent extent,
       int shard,
       DiskId id,
@@ -54,32 +73,16 @@ record ShardReader(
   }
 
   /**
-   * Starts a read whose result the caller authenticates, without a thread if the disk allows that.
-   * After a failure, an ordinary read finds its reason. The listener must not block.
+   * Starts a read without a thread, if the disk allows that. After a failure, an ordinary read
+   * finds its reason.
    */
-  void startUnchecked(
-      Extent extent,
-      int shard,
-      DiskId id,
-      int offset,
-      MemorySegment into,
-      Consumer<Optional<IOException>> onEnd) {
-    users.retain();
-    try {
-      if (!tryStartUnchecked(extent, shard, id, offset, into, onEnd)) {
-        start(extent, shard, id, offset, into, onEnd);
-      }
-    } finally {
-      users.release();
-    }
-  }
-
   private boolean tryStartUnchecked(
       Extent extent,
       int shard,
       DiskId id,
       int offset,
       MemorySegment into,
+      ReadAhead ahead,
       Consumer<Optional<IOException>> onEnd) {
     var disk = disks.disk(id);
     // Only ordinary reads are parts of exported traces.
@@ -98,13 +101,14 @@ record ShardReader(
                   key,
                   offset,
                   into,
+                  ahead,
                   failure -> {
                     if (failure.isPresent() && disks.health.hasStalled(id)) {
                       // Another read would keep the memory, which the reconstruction needs.
                       disks.health.reportFailure(id);
                       onEnd.accept(failure);
                     } else if (failure.isPresent()) {
-                      start(extent, shard, id, offset, into, onEnd);
+                      startChecked(extent, shard, id, offset, into, onEnd);
                     } else {
                       disks.health.reportRead(id, System.nanoTime() - began);
                       disks.health.reportSuccess(id);

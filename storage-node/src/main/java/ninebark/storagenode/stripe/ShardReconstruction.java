@@ -28,6 +28,7 @@ final class ShardReconstruction {
   private final PlacementGroup group;
   private final StripeShape shape;
   private final int wanted;
+  private final ReadCheck check;
 
   /** Shards that cannot be used. */
   private ShardSet excluded;
@@ -36,11 +37,17 @@ final class ShardReconstruction {
    * @param excluded further shards that must not be read, besides {@code wanted}
    */
   ShardReconstruction(
-      StripeStore store, Extent extent, PlacementGroup group, int wanted, ShardSet excluded) {
+      StripeStore store,
+      Extent extent,
+      PlacementGroup group,
+      int wanted,
+      ShardSet excluded,
+      ReadCheck check) {
     this.store = store;
     this.extent = extent;
     this.group = group;
     this.wanted = wanted;
+    this.check = check;
     this.excluded = excluded.with(wanted);
     shape = StripeShape.of(group.scheme(), extent);
   }
@@ -119,7 +126,7 @@ final class ShardReconstruction {
       }
       long wait =
           next < candidates.size() && !hedged
-              ? store.disks.health.hedgeDelayNanos()
+              ? store.disks.health.hedgeDelayNanos(group.disks().get(candidates.getFirst()))
               : timeoutAt - System.nanoTime();
       var result = results.poll(Math.max(0, wait), TimeUnit.NANOSECONDS);
       if (result == null) {
@@ -185,6 +192,7 @@ final class ShardReconstruction {
         group.disks().get(shard),
         offset,
         shards[shard],
+        check,
         failure -> {
           results.add(new ReadResult(shard, failure));
           release(buffer, references);

@@ -31,6 +31,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
@@ -248,7 +249,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     SharedBuffer first;
     try {
       first =
-          new EncryptedStripe(this, cipher, extent)
+          new EncryptedStripe(this, cipher, extent, ReadAhead.NONE)
               .fetch(0, length, SharedBuffer.from(compressedPieceBuffers));
     } catch (WrongKeyException needsClient) {
       // Only a request with the right key could compress the data.
@@ -299,7 +300,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
         this,
         extent,
         List.of(new RangeFetch.Range(0, extent.storedLength())),
-        RangeFetch.Check.DISKS,
+        ReadCheck.DISKS,
         into);
   }
 

@@ -7,6 +7,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
@@ -59,9 +60,10 @@ sealed interface Message {
 
   /**
    * Reads a range of a shard for a client that authenticates the bytes. The node does not check
-   * them if they are in memory.
+   * them.
    */
-  record ReadUnchecked(DiskId disk, ShardKey key, int offset, int length) implements DiskRequest {
+  record ReadUnchecked(DiskId disk, ShardKey key, int offset, int length, ReadAhead ahead)
+      implements DiskRequest {
     public ReadUnchecked {
       if (offset < 0 || length < 0) {
         throw new IllegalArgumentException(

@@ -14,6 +14,7 @@ import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -60,7 +61,8 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
         .orElse(DiskLocation.UNKNOWN_INCARNATION);
   }
 
-  DeviceClass deviceClass() {
+  @Override
+  public DeviceClass deviceClass() {
     return node.welcome().stream()
         .flatMap(welcome -> welcome.disks().stream())
         .filter(disk -> disk.location().disk().equals(id))
@@ -90,9 +92,14 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
 
   @Override
   public boolean startUncheckedRead(
-      ShardKey key, int offset, MemorySegment into, Consumer<Optional<IOException>> onEnd)
+      ShardKey key,
+      int offset,
+      MemorySegment into,
+      ReadAhead ahead,
+      Consumer<Optional<IOException>> onEnd)
       throws IOException {
-    var request = new Message.ReadUnchecked(id, key, offset, Math.toIntExact(into.byteSize()));
+    var request =
+        new Message.ReadUnchecked(id, key, offset, Math.toIntExact(into.byteSize()), ahead);
     node.start(request, into, onEnd);
     return true;
   }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
@@ -16,7 +17,6 @@ import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
-import ninebark.storagenode.ShardKey;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -263,11 +263,12 @@ final class ServerConnection implements FrameChannel.Endpoint {
         if (request instanceof Message.Append append) {
           append(append);
         } else if (request instanceof Message.ReadUnchecked read) {
-          var bytes = read(read.disk(), read.key(), read.offset(), read.length());
+          var bytes = read(read.length(), into -> readUnchecked(read, into));
           sending = true;
           sendUnchecked(bytes);
         } else if (request instanceof Message.Read read) {
-          var bytes = read(read.disk(), read.key(), read.offset(), read.length());
+          var bytes =
+              read(read.length(), into -> disk(read.disk()).read(read.key(), read.offset(), into));
           sending = true;
           int crc = WireFormat.crc(bytes.nioBuffer());
           frames.send(
@@ -325,11 +326,26 @@ final class ServerConnection implements FrameChannel.Endpoint {
       server.countResponse(length);
     }
 
-    private ByteBuf read(DiskId disk, ShardKey key, int offset, int length) throws IOException {
+    private void readUnchecked(Message.ReadUnchecked read, MemorySegment into) throws IOException {
+      var disk = disk(read.disk());
+      var failure = new CompletableFuture<Optional<IOException>>();
+      if (!disk.startUncheckedRead(
+          read.key(), read.offset(), into, read.ahead(), failure::complete)) {
+        disk.read(read.key(), read.offset(), into);
+      } else if (failure.join().isPresent()) {
+        throw failure.join().orElseThrow();
+      }
+    }
+
+    private interface ShardRead {
+      void fill(MemorySegment into) throws IOException;
+    }
+
+    private ByteBuf read(int length, ShardRead read) throws IOException {
       var buffer = frames.allocateBody(length);
       boolean complete = false;
       try {
-        disk(disk).read(key, offset, MemorySegment.ofBuffer(buffer.nioBuffer(0, length)));
+        read.fill(MemorySegment.ofBuffer(buffer.nioBuffer(0, length)));
         buffer.writerIndex(length);
         complete = true;
         return buffer;

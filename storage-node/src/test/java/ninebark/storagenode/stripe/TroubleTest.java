@@ -31,6 +31,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
@@ -184,6 +185,7 @@ class TroubleTest {
                         ShardKey key,
                         int offset,
                         MemorySegment into,
+                        ReadAhead ahead,
                         Consumer<Optional<IOException>> onEnd) {
                       unanswered.add(onEnd);
                       return true;
