@@ -64,6 +64,13 @@ public interface ShardDisk extends AutoCloseable {
    */
   ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline) throws IOException;
 
+  /** Queues a shard that should share its sync with others. */
+  default ShardAppend append(
+      ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline)
+      throws IOException {
+    return append(label, bytes, deadline);
+  }
+
   /**
    * Reads and checks the bytes from {@code offset} that fill {@code into}.
    *

@@ -30,6 +30,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.TimedFiles;
 import ninebark.storagenode.shard.ShardStore;
@@ -199,6 +200,12 @@ final class NetworkDisks implements Disks {
 
     @Override
     public ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline) {
+      return append(label, bytes, WriteBatch.ALONE, deadline);
+    }
+
+    @Override
+    public ShardAppend append(
+        ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline) {
       var sent = bytes.toArray(ValueLayout.JAVA_BYTE);
       var durable =
           network.start(
@@ -207,7 +214,7 @@ final class NetworkDisks implements Disks {
               REQUEST_TIMEOUT,
               () -> {
                 var end = Deadline.after(REQUEST_TIMEOUT);
-                store().append(label, nativeCopy(sent), end).awaitDurable(end);
+                store().append(label, nativeCopy(sent), batch, end).awaitDurable(end);
                 return true;
               });
       return new ShardAppend() {

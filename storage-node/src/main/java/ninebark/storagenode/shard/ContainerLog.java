@@ -40,10 +40,10 @@ final class ContainerLog {
   private static final int RECORDS_PER_REPLAY_STEP = 4096;
 
   /** While a disk is written to, its index is flushed in this interval. */
-  private static final long FLUSH_NANOS = 5_000_000_000L;
+  private static final long FLUSH_NANOS = 30_000_000_000L;
 
   /** Replaying a record takes as long as reading so many bytes. */
-  private static final long REPLAYED_RECORD_BYTES = 64 << 10;
+  private static final long REPLAYED_RECORD_BYTES = 128 << 10;
 
   /** The growth step of a container when only erasure and compaction may write. */
   private static final long SMALL_STEP_BYTES = 64 << 10;

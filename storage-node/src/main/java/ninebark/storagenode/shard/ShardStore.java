@@ -28,6 +28,7 @@ import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.DiskFiles;
 import ninebark.storagenode.file.Drive;
@@ -246,13 +247,20 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   @Override
   public ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline)
       throws IOException {
+    return append(label, bytes, WriteBatch.ALONE, deadline);
+  }
+
+  @Override
+  public ShardAppend append(
+      ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline)
+      throws IOException {
     if (bytes.byteSize() != label.shardBytes()) {
       throw new IllegalArgumentException(
           "shard: the label gives " + label.shardBytes() + " bytes, found " + bytes.byteSize());
     }
     var record = new ContainerRecord.Shard(label, BlockChecksums.of(bytes));
     var completion = new WriteRequest.Completion(id());
-    queue.put(new WriteRequest.Append(record, bytes, completion), deadline);
+    queue.put(new WriteRequest.Append(record, bytes, completion), batch, deadline);
     return completion;
   }
 
@@ -443,7 +451,7 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   private void perform(RequestMaker maker) throws IOException {
     var completion = new WriteRequest.Completion(id());
-    queue.put(maker.with(completion), NEVER);
+    queue.put(maker.with(completion), WriteBatch.ALONE, NEVER);
     try {
       completion.await();
     } catch (InterruptedException _) {

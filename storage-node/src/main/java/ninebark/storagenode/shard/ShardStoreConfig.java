@@ -26,7 +26,7 @@ public record ShardStoreConfig(long reserveBytes, Optional<Long> capacityBytes, 
    *     neither the length of the file nor the allocation map each time
    * @param commitBytes the most bytes of one sync; limits how long the first of them waits
    * @param replayBytes the list of shards is flushed after so many bytes, of which each record
-   *     counts 64 KiB more, so that a start after a crash reads few records
+   *     counts 128 KiB more, so that a start after a crash reads few records
    * @param readerThreads the most reads at the same time; a stalled disk blocks no more threads
    */
   record Internal(
@@ -35,7 +35,7 @@ public record ShardStoreConfig(long reserveBytes, Optional<Long> capacityBytes, 
       long commitBytes,
       long replayBytes,
       int readerThreads) {
-    static final Internal DEFAULT = new Internal(256L << 20, 8L << 20, 8L << 20, 64L << 20, 4);
+    static final Internal DEFAULT = new Internal(256L << 20, 8L << 20, 8L << 20, 256L << 20, 4);
   }
 
   public static final ShardStoreConfig DEFAULT =

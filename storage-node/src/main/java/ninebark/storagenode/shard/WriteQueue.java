@@ -3,17 +3,22 @@ package ninebark.storagenode.shard;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.DiskTimeoutException;
+import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.WriteBatch;
 
 /**
  * The requests that wait for a disk's writer, limited by their bytes. Threads: many put, one takes.
  */
 final class WriteQueue {
+  private static final int MAX_BATCHES = 256;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition notFull = lock.newCondition();
   private final Condition notEmpty = lock.newCondition();
@@ -21,6 +26,12 @@ final class WriteQueue {
   private final long limitBytes;
   private long waitingBytes;
   private boolean closed;
+
+  /** The number of requests that have arrived, by the id of their batch. */
+  private final LinkedHashMap<Long, Integer> arrived = new LinkedHashMap<>();
+
+  /** The time from which the writer gets the waiting requests. */
+  private long dueNanos;
 
   WriteQueue(long limitBytes) {
     this.limitBytes = limitBytes;
@@ -30,7 +41,7 @@ final class WriteQueue {
    * Adds a request; blocks while the queue is full. A request longer than the limit waits for an
    * empty queue.
    */
-  void put(WriteRequest request, Deadline deadline)
+  void put(WriteRequest request, WriteBatch batch, Deadline deadline)
       throws DiskOfflineException, DiskTimeoutException, InterruptedIOException {
     try {
       lock.lockInterruptibly();
@@ -43,9 +54,14 @@ final class WriteQueue {
         if (closed) {
           throw new DiskOfflineException("the disk is closed");
         }
-        waiting.add(request);
         waitingBytes += request.bytes();
-        notEmpty.signal();
+        boolean mayWait = !completes(batch) && waitingBytes < limitBytes / 2;
+        long due = System.nanoTime() + (mayWait ? batch.delayNanos() : 0);
+        if (waiting.isEmpty() || (!mayWait && due - dueNanos < 0)) {
+          dueNanos = due;
+          notEmpty.signal();
+        }
+        waiting.add(request);
       } finally {
         lock.unlock();
       }
@@ -55,12 +71,32 @@ final class WriteQueue {
     }
   }
 
-  /** Waits for requests and returns all of them; empty once the queue is closed and drained. */
+  /** Counts a request of a batch. Returns true if no more are expected. */
+  private boolean completes(WriteBatch batch) {
+    if (batch.size() <= 1) {
+      return true;
+    }
+    if (arrived.merge(batch.id(), 1, Integer::sum) >= batch.size()) {
+      return true;
+    }
+    if (arrived.size() > MAX_BATCHES) {
+      arrived.pollFirstEntry();
+    }
+    return false;
+  }
+
+  /**
+   * Waits until a request is due and returns all that wait; empty once the queue is closed and
+   * drained.
+   */
   List<WriteRequest> take() {
     lock.lock();
     try {
       while (waiting.isEmpty() && !closed) {
         notEmpty.awaitUninterruptibly();
+      }
+      while (!closed && dueNanos - System.nanoTime() > 0) {
+        long _ = Uninterruptibly.await(() -> notEmpty.awaitNanos(dueNanos - System.nanoTime()));
       }
       List<WriteRequest> taken = new ArrayList<>(waiting);
       waiting.clear();

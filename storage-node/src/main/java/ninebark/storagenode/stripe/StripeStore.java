@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -106,6 +107,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
   private final Function<Scheme, Codec> codecs = Codecs.cached();
   private final PackStore packs;
   private volatile BooleanSupplier isReclaiming = () -> false;
+  private final Map<BatchShape, StripeBatcher> batchers = new ConcurrentHashMap<>();
   private final InstantSource clock;
   private final Supplier<RandomGenerator> randomness;
 
@@ -411,6 +413,15 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   RandomGenerator random() {
     return randomness.get();
+  }
+
+  /** Stripes with the same shape use the same disks of a group. */
+  private record BatchShape(StripeKind kind, int storedShards) {}
+
+  StripeBatcher batcher(StripeKind kind, StripeShape shape) {
+    return batchers.computeIfAbsent(
+        new BatchShape(kind, shape.storedShards()),
+        _ -> new StripeBatcher(System::nanoTime, random().nextLong()));
   }
 
   Codec codec(Scheme scheme) {

@@ -37,6 +37,7 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.UnwritableException;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.trace.StepKind;
@@ -90,6 +91,9 @@ final class StripeWrite {
 
   /** From then on, the shard of a full disk is left out although space is being freed. */
   private final Deadline spaceDeadline = Deadline.after(StripeStore.SPACE_WAIT.dividedBy(2));
+
+  /** Present while the first attempt is part of a batch. */
+  private Optional<StripeBatcher.Member> member = Optional.empty();
 
   private boolean isFirstAttempt = true;
   private final Runnable release;
@@ -302,6 +306,7 @@ final class StripeWrite {
     } catch (InterruptedException unexpected) {
       outcome.completeExceptionally(new IllegalStateException("interrupted", unexpected));
     } finally {
+      leaveBatch();
       releaseWhenUnused();
     }
   }
@@ -350,6 +355,7 @@ final class StripeWrite {
               : first.withStripe(group.id(), store.newStripe(serials.getAndIncrement()));
       isFirstAttempt = false;
       var result = append(group, extent);
+      leaveBatch();
       if (result.failure.orElse(null) instanceof DiskFullException full
           && !hasCompleteGroup(tried)
           && prefersWaiting()) {
@@ -456,7 +462,11 @@ final class StripeWrite {
     var label =
         new ShardLabel(
             key, scheme, shape.length(), shape.shardBytes(), owner, length, encryptionId);
-    return disk.append(label, shards[shard], deadline);
+    return disk.append(
+        label,
+        shards[shard],
+        member.map(StripeBatcher.Member::batch).orElse(WriteBatch.ALONE),
+        deadline);
   }
 
   private void reportFailure(DiskId disk, IOException failure) {
@@ -476,12 +486,16 @@ final class StripeWrite {
     var timeout = Deadline.after(store.config.internal().diskWait());
     while (true) {
       var groups = groups();
-      var chosen = choose(groups, tried);
+      var candidates = candidates(groups, tried);
+      var chosen =
+          candidates.isEmpty()
+              ? Optional.<PlacementGroup>empty()
+              : Optional.of(store.disks.choose(candidates, store.random()));
       if (chosen.filter(this::lacksSpace).isPresent() && prefersWaiting()) {
         throw new DiskFullException("a disk has no free space for a stripe of " + scheme);
       }
       if (chosen.isPresent()) {
-        return chosen.get();
+        return joinBatch(candidates, chosen.get());
       }
       var refusal = refusal(groups);
       if (refusal instanceof DiskFullException || timeout.left().isZero()) {
@@ -494,11 +508,28 @@ final class StripeWrite {
   }
 
   /**
-   * Chooses among the best available kind of group: first, groups whose own disks accept all
-   * shards, preferably without missing shards to repair; then groups complete with handoff disks;
-   * then those that lack the fewest disks.
+   * Returns the group of the batch that the stripe joins. Packs, retries and stripes on handoff
+   * disks are written alone.
    */
-  private Optional<PlacementGroup> choose(List<PlacementGroup> groups, List<PlacementGroup> tried) {
+  private PlacementGroup joinBatch(List<PlacementGroup> candidates, PlacementGroup chosen) {
+    if (pack.isPresent() || !isFirstAttempt || !isOnOwnDisks(chosen)) {
+      return chosen;
+    }
+    member = Optional.of(store.batcher(kind, shape).join(candidates, chosen, length));
+    return member.get().group();
+  }
+
+  private void leaveBatch() {
+    member.ifPresent(joined -> store.batcher(kind, shape).leave(joined));
+    member = Optional.empty();
+  }
+
+  /**
+   * Returns the best available kind of group: first, groups whose own disks accept all shards,
+   * preferably without missing shards to repair; then groups complete with handoff disks; then
+   * those that lack the fewest disks.
+   */
+  private List<PlacementGroup> candidates(List<PlacementGroup> groups, List<PlacementGroup> tried) {
     List<PlacementGroup> complete = new ArrayList<>();
     List<PlacementGroup> underRepair = new ArrayList<>();
     List<PlacementGroup> others = new ArrayList<>();
@@ -509,10 +540,7 @@ final class StripeWrite {
       }
     }
     var onOwnDisks = complete.isEmpty() ? underRepair : complete;
-    var candidates = onOwnDisks.isEmpty() ? withFewestMissing(others) : onOwnDisks;
-    return candidates.isEmpty()
-        ? Optional.empty()
-        : Optional.of(store.disks.choose(candidates, store.random()));
+    return onOwnDisks.isEmpty() ? withFewestMissing(others) : onOwnDisks;
   }
 
   private List<PlacementGroup> withFewestMissing(List<PlacementGroup> groups) {

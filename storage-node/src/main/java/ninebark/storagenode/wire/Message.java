@@ -11,6 +11,7 @@ import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 
@@ -39,7 +40,7 @@ sealed interface Message {
    *
    * @param traceparent the trace to which the work belongs, if that is exported
    */
-  record Append(DiskId disk, ShardLabel label, Optional<String> traceparent)
+  record Append(DiskId disk, ShardLabel label, WriteBatch batch, Optional<String> traceparent)
       implements DiskRequest {}
 
   /**

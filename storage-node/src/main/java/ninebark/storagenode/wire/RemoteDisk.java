@@ -20,6 +20,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.trace.Trace;
@@ -74,12 +75,19 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
   @Override
   public ShardAppend append(ShardLabel label, MemorySegment bytes, Deadline deadline)
       throws IOException {
+    return append(label, bytes, WriteBatch.ALONE, deadline);
+  }
+
+  @Override
+  public ShardAppend append(
+      ShardLabel label, MemorySegment bytes, WriteBatch batch, Deadline deadline)
+      throws IOException {
     if (bytes.byteSize() != label.shardBytes()) {
       throw new IllegalArgumentException(
           "shard: the label gives " + label.shardBytes() + " bytes, found " + bytes.byteSize());
     }
     return node.append(
-        new Message.Append(id, label, Trace.current().traceparent()), bytes, deadline);
+        new Message.Append(id, label, batch, Trace.current().traceparent()), bytes, deadline);
   }
 
   @Override

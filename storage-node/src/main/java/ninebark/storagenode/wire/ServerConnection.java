@@ -389,7 +389,7 @@ final class ServerConnection implements FrameChannel.Endpoint {
 
     private void append(Message.Append request) throws IOException, InterruptedException {
       var bytes = MemorySegment.ofBuffer(body.orElseThrow().nioBuffer());
-      var append = disk(request.disk()).append(request.label(), bytes, deadline);
+      var append = disk(request.disk()).append(request.label(), bytes, request.batch(), deadline);
       try {
         // The reply does not wait until the memory is free.
         reply(header.requestId(), outcome(append));

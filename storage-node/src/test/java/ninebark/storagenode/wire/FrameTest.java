@@ -26,6 +26,7 @@ import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.WriteBatch;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.record.RecordCodec;
@@ -62,7 +63,7 @@ class FrameTest {
     return List.of(
         new Message.Hello(new UUID(3, 4), "gateway-1"),
         new Message.ReadStatus(),
-        new Message.Append(DISK, LABEL, Optional.empty()),
+        new Message.Append(DISK, LABEL, new WriteBatch(7, 3, 1000), Optional.empty()),
         new Message.Read(
             DISK,
             KEY,
@@ -94,9 +95,10 @@ class FrameTest {
         new Message.Containers(List.of(1, 2, 3)),
         new Message.Inspected(new DiskInspector.Inspection(9, 1, 1)),
         new Message.Failed(Message.DiskError.DAMAGED, "block 3"),
-        new Message.Append(DISK, WITH_RECOVERY_RECORD, Optional.empty()),
+        new Message.Append(
+            DISK, WITH_RECOVERY_RECORD, new WriteBatch(7, 3, 1000), Optional.empty()),
         new Message.Label(WITH_RECOVERY_RECORD),
-        new Message.Append(DISK, COMPRESSED, Optional.empty()),
+        new Message.Append(DISK, COMPRESSED, new WriteBatch(7, 3, 1000), Optional.empty()),
         new Message.Label(COMPRESSED));
   }
 
@@ -187,7 +189,8 @@ class FrameTest {
 
   @Test
   void a_truncated_frame_is_not_accepted_and_its_body_is_abandoned() throws Exception {
-    var frame = frame(new Message.Append(DISK, LABEL, Optional.empty()));
+    var frame =
+        frame(new Message.Append(DISK, LABEL, new WriteBatch(7, 3, 1000), Optional.empty()));
     for (int length = 0; length < frame.length; length++) {
       var collector = new Collector();
       var reader = new FrameReader(collector);
