@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 
 /**
@@ -33,10 +32,6 @@ public interface ShardDisk extends AutoCloseable {
    * emptied or replaced and has lost its shards.
    */
   UUID incarnation();
-
-  default DeviceClass deviceClass() {
-    return DeviceClass.FLASH;
-  }
 
   default Drive drive() {
     return Drive.UNKNOWN;

@@ -3,11 +3,14 @@ package ninebark.storagenode.shard;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DiskFile;
@@ -41,12 +44,23 @@ final class Compaction {
   /** The most bytes copied in one round, so that other maintenance has its turn. */
   private static final long BYTES_PER_ROUND = 64L << 20;
 
-  /** Passes a request to the disk's writer and waits until it is done. */
+  /** The bytes of a container that are read with one seek, and whose copies share a sync. */
+  private static final int STEP_BYTES = 4 << 20;
+
+  private static final int STEP_RECORDS = 1024;
+
+  /**
+   * The length of a round beside reads, unless the disk is nearly full. A second passes between
+   * rounds.
+   */
+  private static final Duration ROUND_BESIDE_READS = Duration.ofMillis(150);
+
+  /** Passes requests to the disk's writer and waits until all are done. */
   interface Writer {
-    void perform(ShardStore.RequestMaker maker) throws IOException;
+    void perform(List<ShardStore.RequestMaker> makers) throws IOException;
 
     default void run(WriteRequest.Action action) throws IOException {
-      perform(completion -> new WriteRequest.Task(action, completion));
+      perform(List.of(completion -> new WriteRequest.Task(action, completion)));
     }
   }
 
@@ -72,6 +86,9 @@ final class Compaction {
   /** The limit that applied then. */
   private int finishedMinLivePercent;
 
+  /** The record at which the last round yielded to reads. */
+  private Optional<LogPosition> paused = Optional.empty();
+
   Compaction(
       ShardStoreConfig config,
       DiskFiles files,
@@ -92,8 +109,13 @@ final class Compaction {
 
   /**
    * Compacts containers, up to the configured number of bytes. Returns true if there is more to do.
+   *
+   * @param hasReads returns true if the disk has served reads during this round
    */
-  boolean round() throws IOException {
+  boolean round(BooleanSupplier hasReads) throws IOException {
+    var roundEnd = Deadline.after(ROUND_BESIDE_READS);
+    BooleanSupplier yields =
+        () -> roundEnd.left().isZero() && hasReads.getAsBoolean() && !log.isNearlyFull();
     long commits = log.commits();
     int minLivePercent =
         log.isNearlyFull() ? DiskStatus.MIN_LIVE_PERCENT_NEARLY_FULL : MIN_LIVE_PERCENT;
@@ -115,7 +137,10 @@ final class Compaction {
       if (copied >= BYTES_PER_ROUND) {
         return true;
       }
-      compact(plan.toCompact.get(), plan.liveBytes);
+      compact(plan.toCompact.get(), plan.liveBytes, yields);
+      if (paused.isPresent()) {
+        return true;
+      }
       copied += Math.max(1, plan.liveBytes);
     }
   }
@@ -166,7 +191,13 @@ final class Compaction {
         && (neededBytes == 0 || (isLong && neededBytes * 100 / length < minLivePercent));
   }
 
-  private void compact(int number, long neededBytes) throws IOException {
+  private void compact(int number, long neededBytes, BooleanSupplier yields) throws IOException {
+    long at =
+        paused
+            .filter(position -> position.container() == number)
+            .map(LogPosition::offset)
+            .orElse((long) ContainerFormat.HEADER_BYTES);
+    paused = Optional.empty();
     LOG.debug("{}: copying {} bytes out of container {}", files.description(), neededBytes, number);
     writer.run(() -> log.beginCompaction(number));
     var file = log.file(number);
@@ -174,18 +205,11 @@ final class Compaction {
       return;
     }
     long end = file.get().length();
-    long at = ContainerFormat.HEADER_BYTES;
     while (at < end) {
-      var header = ContainerScan.readHeader(file.get(), new LogPosition(number, at));
-      if (header.isPresent() && header.get().end() <= end) {
-        copy(file.get(), header.get());
-        at = header.get().end();
-      } else {
-        var next = ContainerScan.nextHeader(file.get(), number, at + RecordFormat.ALIGNMENT, end);
-        if (next.isEmpty()) {
-          break;
-        }
-        at = next.getAsLong();
+      at = copyStep(file.get(), new LogPosition(number, at), end);
+      if (at < end && yields.getAsBoolean()) {
+        paused = Optional.of(new LogPosition(number, at));
+        return;
       }
     }
     writer.run(
@@ -205,36 +229,58 @@ final class Compaction {
         });
   }
 
-  private void copy(DiskFile file, RecordFormat.Header header) throws IOException {
-    switch (header.record()) {
+  /** Copies the needed records of one step. Returns the offset of the next step. */
+  private long copyStep(DiskFile file, LogPosition from, long end) throws IOException {
+    int number = from.container();
+    long at = from.offset();
+    long stepEnd = Math.min(end, at + STEP_BYTES);
+    file.readAhead(at, stepEnd);
+    try (var arena = Arena.ofShared()) {
+      var copies = new ArrayList<ShardStore.RequestMaker>();
+      while (at < stepEnd && copies.size() < STEP_RECORDS) {
+        var header = ContainerScan.readHeader(file, new LogPosition(number, at));
+        if (header.isPresent() && header.get().end() <= end) {
+          var found = header.get();
+          neededBody(file, found, arena)
+              .ifPresent(
+                  body ->
+                      copies.add(
+                          completion ->
+                              new WriteRequest.Copy(
+                                  found.record(), found.position(), body, completion)));
+          at = found.end();
+        } else {
+          at = ContainerScan.nextHeader(file, number, at + RecordFormat.ALIGNMENT, end).orElse(end);
+        }
+      }
+      writer.perform(copies);
+    }
+    return at;
+  }
+
+  /** Returns the body of a record that must be copied; empty for garbage and damaged records. */
+  private Optional<MemorySegment> neededBody(DiskFile file, RecordFormat.Header header, Arena arena)
+      throws IOException {
+    return switch (header.record()) {
       case ContainerRecord.Shard shard -> {
         if (!isLive(shard.key(), header.position())) {
-          return;
+          yield Optional.empty();
         }
-        try (var arena = Arena.ofShared()) {
-          var body = arena.allocate(shard.bodyBytes());
-          var bytes = body.asByteBuffer();
-          file.read(bytes, header.position().offset() + header.headerBytes());
-          if (bytes.hasRemaining() || !BlockChecksums.of(body).equals(shard.checksums())) {
-            metrics.damaged.increment();
-            return;
-          }
-          writer.perform(
-              completion -> new WriteRequest.Copy(shard, header.position(), body, completion));
+        var body = arena.allocate(shard.bodyBytes());
+        var bytes = body.asByteBuffer();
+        file.readAhead(header.position().offset(), header.end());
+        file.read(bytes, header.position().offset() + header.headerBytes());
+        if (bytes.hasRemaining() || !BlockChecksums.of(body).equals(shard.checksums())) {
+          metrics.damaged.increment();
+          yield Optional.empty();
         }
+        yield Optional.of(body);
       }
-      case ContainerRecord.Filler _ -> {
-        // A filler is garbage.
-      }
-      case ContainerRecord.Tombstone tombstone -> {
-        if (log.isNeeded(tombstone, header.position().container())) {
-          writer.perform(
-              completion ->
-                  new WriteRequest.Copy(
-                      tombstone, header.position(), MemorySegment.NULL, completion));
-        }
-      }
-    }
+      case ContainerRecord.Filler _ -> Optional.empty();
+      case ContainerRecord.Tombstone tombstone ->
+          Optional.of(MemorySegment.NULL)
+              .filter(_ -> log.isNeeded(tombstone, header.position().container()));
+    };
   }
 
   private boolean isLive(ShardKey key, LogPosition position) throws IOException {

@@ -224,6 +224,11 @@ final class DiskReader {
     return onReader(work);
   }
 
+  /** Returns the number of requests that the reader threads have got. */
+  long readCount() {
+    return readers.getTaskCount();
+  }
+
   void close() {
     readers.shutdown();
     Uninterruptibly.await(() -> readers.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS));

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -96,8 +97,9 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     log = new ContainerLog(identity, config, files, device, index, metrics);
     queue = new WriteQueue(QUEUE_BYTES);
     reader = new DiskReader(identity, config, index, log, metrics);
-    compaction = new Compaction(config, files, index, log, this::perform, metrics);
-    inspection = new ContainerInspection(files.description(), index, log, this::perform, metrics);
+    compaction = new Compaction(config, files, index, log, this::performAll, metrics);
+    inspection =
+        new ContainerInspection(files.description(), index, log, this::performAll, metrics);
     log.recover();
     writer =
         Thread.ofPlatform()
@@ -329,7 +331,8 @@ public final class ShardStore implements ShardDisk, DiskInspector {
       } else if (device.isProbeDue()) {
         runOnWriter(log::probeIdle);
       }
-      return log.state() != DiskState.SUSPECT && compaction.round();
+      long reads = reader.readCount();
+      return log.state() != DiskState.SUSPECT && compaction.round(() -> reader.readCount() > reads);
     } finally {
       maintenance.unlock();
     }
@@ -353,7 +356,6 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     }
   }
 
-  @Override
   public DeviceClass deviceClass() {
     return files.deviceClass();
   }
@@ -452,6 +454,10 @@ public final class ShardStore implements ShardDisk, DiskInspector {
   private void perform(RequestMaker maker) throws IOException {
     var completion = new WriteRequest.Completion(id());
     queue.put(maker.with(completion), WriteBatch.ALONE, NEVER);
+    await(completion);
+  }
+
+  private void await(WriteRequest.Completion completion) throws IOException {
     try {
       completion.await();
     } catch (InterruptedException _) {
@@ -460,6 +466,27 @@ public final class ShardStore implements ShardDisk, DiskInspector {
     }
     if (closed.get() && log.state() == DiskState.OFFLINE) {
       throw new DiskOfflineException("the disk is closed");
+    }
+  }
+
+  /**
+   * Performs requests with one sync. Returns or fails only when the writer no longer uses their
+   * memory.
+   */
+  private void performAll(List<RequestMaker> makers) throws IOException {
+    var batch = new WriteBatch(System.nanoTime(), makers.size(), WriteBatch.MAX_DELAY_NANOS);
+    var queued = new ArrayList<WriteRequest.Completion>();
+    try {
+      for (var maker : makers) {
+        var completion = new WriteRequest.Completion(id());
+        queue.put(maker.with(completion), batch, NEVER);
+        queued.add(completion);
+      }
+    } finally {
+      queued.forEach(WriteRequest.Completion::joinReleased);
+    }
+    for (var completion : queued) {
+      await(completion);
     }
   }
 

@@ -125,6 +125,11 @@ sealed interface WriteRequest {
       }
     }
 
+    /** Waits like {@link #awaitReleased}, even if interrupted. */
+    void joinReleased() {
+      released.join();
+    }
+
     void await() throws IOException, InterruptedException {
       try {
         durable.get();

@@ -79,8 +79,8 @@ final class ClusterDisks {
     return takesWrites(id) || (mayBeFull && hasState(id, DiskState.FULL) && !health.isAvoided(id));
   }
 
-  boolean isSpinning(DiskId id) {
-    return disk(id).filter(disk -> disk.deviceClass() == DeviceClass.HDD).isPresent();
+  private boolean isSpinning(DiskId id) {
+    return disk(id).filter(disk -> disk.drive().deviceClass() == DeviceClass.HDD).isPresent();
   }
 
   boolean hasState(DiskId id, DiskState state) {

@@ -85,7 +85,7 @@ final class EncryptedStripe implements StripeRanges {
       unchecked.release();
       throw failure;
     }
-    var checked = fetch(start, blockBytes, ReadCheck.DISKS, unchecked);
+    var checked = fetch(start, blockBytes, new ReadCheck.ByDisks(), unchecked);
     try {
       decrypt(checked, start, blockBytes);
       return checked;

@@ -158,7 +158,7 @@ final class PackStore implements Packs {
               store,
               extent,
               List.of(new RangeFetch.Range(at, length)),
-              ReadCheck.DISKS,
+              new ReadCheck.ByDisks(),
               SharedBuffer.from(readBuffers));
       try {
         into.accept(piece.segment().asSlice(0, length).asByteBuffer());

@@ -4,7 +4,6 @@ import ninebark.storagenode.ReadAhead;
 
 /** The party that notices bytes that differ from the written ones. */
 sealed interface ReadCheck {
-  ReadCheck DISKS = new ByDisks();
 
   /** The disks compare checksums, for which they read the header of the shard's record. */
   record ByDisks() implements ReadCheck {}

@@ -302,7 +302,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
         this,
         extent,
         List.of(new RangeFetch.Range(0, extent.storedLength())),
-        ReadCheck.DISKS,
+        new ReadCheck.ByDisks(),
         into);
   }
 

@@ -62,8 +62,7 @@ final class RemoteDisk implements ShardDisk, DiskInspector {
         .orElse(DiskLocation.UNKNOWN_INCARNATION);
   }
 
-  @Override
-  public DeviceClass deviceClass() {
+  DeviceClass deviceClass() {
     return node.welcome().stream()
         .flatMap(welcome -> welcome.disks().stream())
         .filter(disk -> disk.location().disk().equals(id))

@@ -1,14 +1,18 @@
 package ninebark.storagenode.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFault;
 import ninebark.storagenode.DiskFullException;
@@ -18,6 +22,7 @@ import ninebark.storagenode.ShardAppend;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
+import ninebark.storagenode.file.TimedFiles;
 import org.junit.jupiter.api.Test;
 
 class ShardStoreTest {
@@ -379,6 +384,66 @@ class ShardStoreTest {
     assertThatThrownBy(disk::open).hasMessageContaining("in use");
     disk.store.close();
     disk.open();
+    disk.store.close();
+  }
+
+  @Test
+  void compaction_syncs_many_copies_together() throws IOException {
+    var disk = new SimulatedDisk(30);
+    for (int number = 0; number < 200; number++) {
+      disk.put(number, 100);
+    }
+    disk.store.erase(IntStream.range(60, 200).mapToObj(SimulatedDisk::key).toList());
+    long before = disk.files.syncs();
+    disk.store.maintain();
+    assertThat(disk.store.containers()).doesNotContain(1);
+    assertThat(disk.files.syncs() - before).isLessThan(10);
+    disk.crashAndOpen(true);
+    assertThat(disk.store.list(Optional.empty(), 200)).hasSize(60);
+    disk.store.close();
+  }
+
+  @Test
+  void compaction_yields_to_reads_and_continues_in_the_next_round() throws IOException {
+    var disk =
+        new SimulatedDisk(
+            31,
+            new ShardStoreConfig(
+                0,
+                Optional.empty(),
+                new ShardStoreConfig.Internal(8 << 20, 2 << 20, 8 << 20, 8 << 20, 1)));
+    int bytes = 1 << 20;
+    for (int number = 0; number < 6; number++) {
+      disk.put(number, bytes);
+    }
+    disk.store.erase(IntStream.range(1, 5).mapToObj(SimulatedDisk::key).toList());
+    disk.store.close();
+    var isSlow = new AtomicBoolean();
+    var caller = Thread.currentThread();
+    TimedFiles.Device device =
+        () -> {
+          if (Thread.currentThread().equals(caller) && isSlow.getAndSet(false)) {
+            var roundEnd = Deadline.after(Duration.ofMillis(200));
+            do {
+              assertThatCode(() -> disk.get(0, 0, 1)).doesNotThrowAnyException();
+            } while (!roundEnd.left().isZero());
+          }
+        };
+    disk.store =
+        ShardStore.open(
+            new TimedFiles(disk.files, device),
+            SimulatedDisk.IDENTITY,
+            disk.config,
+            () -> disk.index,
+            disk.registry);
+    isSlow.set(true);
+    assertThat(disk.store.maintain()).isTrue();
+    assertThat(disk.count("ninebark.disk.compacted.bytes")).isEqualTo(bytes);
+    assertThat(disk.store.maintain()).isFalse();
+    assertThat(disk.store.containers()).doesNotContain(1);
+    disk.crashAndOpen(true);
+    assertThat(disk.store.list(Optional.empty(), 10)).hasSize(2);
+    assertThat(disk.get(5, 0, bytes)).isEqualTo(SimulatedDisk.content(5, bytes));
     disk.store.close();
   }
 }

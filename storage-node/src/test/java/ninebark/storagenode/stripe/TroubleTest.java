@@ -376,4 +376,38 @@ class TroubleTest {
     cluster.disks.close();
     cluster.memory.close();
   }
+
+  @Test
+  void a_degraded_download_is_right_although_a_source_returns_wrong_bytes_unchecked()
+      throws IOException {
+    try (var cluster = new TestCluster(folder, TestCluster.SMALL, ShardStoreConfig.DEFAULT)) {
+      var bytes = TestCluster.random(600_000, 1);
+      var extents = cluster.put(bytes);
+      var extent = extents.getFirst();
+      cluster.remove(cluster.group(extent).disks().getFirst());
+      var parityRanges = ConcurrentHashMap.<ReadAhead>newKeySet();
+      cluster.wrapper =
+          disk ->
+              new Intercepted(disk) {
+                @Override
+                public boolean startUncheckedRead(
+                    ShardKey key,
+                    int offset,
+                    MemorySegment into,
+                    ReadAhead ahead,
+                    Consumer<Optional<IOException>> onEnd)
+                    throws IOException {
+                  if (key.shard() < TestCluster.RS62.k()) {
+                    return disk.startUncheckedRead(key, offset, into, ahead, onEnd);
+                  }
+                  parityRanges.add(ahead);
+                  into.fill((byte) 1);
+                  onEnd.accept(Optional.empty());
+                  return true;
+                }
+              };
+      assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
+      assertThat(parityRanges).containsExactly(new ReadAhead(0, extent.shardBytes()));
+    }
+  }
 }

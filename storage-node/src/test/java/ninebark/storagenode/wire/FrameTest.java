@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardLabel;
@@ -99,7 +100,8 @@ class FrameTest {
             DISK, WITH_RECOVERY_RECORD, new WriteBatch(7, 3, 1000), Optional.empty()),
         new Message.Label(WITH_RECOVERY_RECORD),
         new Message.Append(DISK, COMPRESSED, new WriteBatch(7, 3, 1000), Optional.empty()),
-        new Message.Label(COMPRESSED));
+        new Message.Label(COMPRESSED),
+        new Message.ReadUnchecked(DISK, LABEL.key(), 8, 16, new ReadAhead(8, 4096)));
   }
 
   private static byte[] bodyOf(Message message) {
