@@ -10,6 +10,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -311,6 +312,12 @@ public final class LocalCluster {
             + settings);
     Files.write(folder.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
     Files.writeString(folder.resolve(COMPLETE_MARKER), "");
+  }
+
+  /** Lets the processes in a folder start without the JVM's optimizing compiler. */
+  static void disableOptimizingCompiler(Path folder) throws IOException {
+    Files.write(
+        folder.resolve(JAVA_OPTIONS), List.of(NO_OPTIMIZING_COMPILER), StandardOpenOption.APPEND);
   }
 
   private static void writeNode(
