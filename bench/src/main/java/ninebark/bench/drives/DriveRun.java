@@ -48,7 +48,7 @@ final class DriveRun {
   private static final int MEASURED_SECONDS = 10;
   private static final int MAX_OBJECTS = 4096;
   private static final int READ_ROUNDS = 8;
-  private static final long SPACE_BYTES = 64 << 20;
+  private static final long SPACE_BYTES = 16 << 20;
 
   /** Background work has begun when the drives have transferred this much. */
   private static final long NOTICEABLE_BYTES = 1 << 20;
@@ -56,7 +56,11 @@ final class DriveRun {
   /** The rate at which a full drive of 16 TB is scrubbed in 14 days. */
   private static final long SCRUB_BYTES_PER_SECOND = 13_000_000;
 
-  private static final String NO_SCRUB = "{start-delay: 1 h}";
+  private static final String NO_SCRUB = "scrub: {start-delay: 1 h}\n";
+
+  /** Frees space at once. Its frequent commits cost the drives that mirror the index. */
+  private static final String NO_GRACE = NO_SCRUB + "garbage-collection: {grace: 0 s}\n";
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration QUIET_TIME = Duration.ofSeconds(4);
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -112,9 +116,9 @@ final class DriveRun {
   }
 
   private void measureUploads() throws IOException, InterruptedException {
-    createStore(DRIVES);
+    createStore(DRIVES, NO_SCRUB);
     // The first uploads create containers, and run before the server's code is compiled.
-    clients().send(objects("STANDARD", "512k", dataBytes).puts());
+    clients().send(objects("STANDARD", "512k", dataBytes / 4).puts());
     settle();
     for (var size : SIZES) {
       if (wants("put-" + size)) {
@@ -125,10 +129,12 @@ final class DriveRun {
   }
 
   private void measureObjects(String size) throws IOException, InterruptedException {
-    createStore(DRIVES);
+    createStore(DRIVES, NO_GRACE);
     var objects = objects("STANDARD", size, dataBytes);
     clients().send(objects.puts());
     server().startReencoding();
+    settle();
+    start(DRIVES, NO_SCRUB);
     settle();
     if (wants("get-" + size)) {
       measureRequests("get-" + size, objects.gets(), objects);
@@ -177,7 +183,7 @@ final class DriveRun {
 
   private void measureSpace() throws IOException, InterruptedException {
     // The default of sixteen folders re-encodes with RS(10,4).
-    createStore(0);
+    createStore(0, NO_GRACE);
     for (var size : List.of("20k", "100k", "1m")) {
       if (wants("space-" + size)) {
         long before = heldBytes();
@@ -218,7 +224,7 @@ final class DriveRun {
     }
     if (wants("scrubbing")) {
       long seconds = Math.ceilDiv(heldBytes() / DRIVES, SCRUB_BYTES_PER_SECOND);
-      start(DRIVES, "{start-delay: 0 s, hdd-interval: %d s}".formatted(seconds));
+      start(DRIVES, "scrub: {start-delay: 0 s, hdd-interval: %d s}\n".formatted(seconds));
       measureWork("scrubbing", reads, DriveWork::readBytes);
     }
     if (wants("rebalancing")) {
@@ -230,7 +236,7 @@ final class DriveRun {
   /** Creates a store with these objects, and with others for clients, which are not re-encoded. */
   private SteadyReads createStoreWithReads(ObjectSet objects)
       throws IOException, InterruptedException {
-    createStore(DRIVES);
+    createStore(DRIVES, NO_GRACE);
     var read = objects("REDUCED_REDUNDANCY", "256k", dataBytes / 4);
     clients().send(read.puts());
     clients().send(objects.puts());
@@ -348,24 +354,22 @@ final class DriveRun {
             .formatted(TIMEOUT.toMinutes(), what, folder));
   }
 
-  private void createStore(int driveCount) throws IOException, InterruptedException {
+  private void createStore(int driveCount, String settings)
+      throws IOException, InterruptedException {
     drives.setDelays(false);
     stop();
     Folders.delete(Files.createDirectories(folder));
     for (var mountPoint : drives.mountPoints()) {
       drives.erase(mountPoint);
     }
-    start(driveCount, NO_SCRUB);
+    start(driveCount, settings);
     clients().send(List.of(Request.of("PUT", DriveClients.BUCKET)));
   }
 
-  private void start(int driveCount, String scrub) throws IOException, InterruptedException {
+  private void start(int driveCount, String settings) throws IOException, InterruptedException {
     stop();
     var disks = drives.mountPoints().stream().limit(driveCount).map("\"%s\""::formatted).toList();
-    var server =
-        starter.start(
-            folder,
-            "disks: %s\nscrub: %s\ngarbage-collection: {grace: 0 s}\n".formatted(disks, scrub));
+    var server = starter.start(folder, "disks: " + disks + "\n" + settings);
     running =
         Optional.of(new Running(server, new DriveClients(server.endpoint(), server.signer())));
   }
