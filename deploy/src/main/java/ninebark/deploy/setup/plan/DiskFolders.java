@@ -385,7 +385,7 @@ public final class DiskFolders {
     }
     // With fewer disks than before, the layout may lack an AZ.
     try (var entries = Files.walk(root, 2)) {
-      for (var entry : entries.filter(one -> one.getParent().getParent().equals(root)).toList()) {
+      for (var entry : entries.filter(one -> root.equals(one.getParent().getParent())).toList()) {
         if (Files.isSymbolicLink(entry)) {
           linked.put(Files.readSymbolicLink(entry), entry);
           counts.computeIfPresent(
