@@ -143,7 +143,7 @@ repair:
   # Repairs at the same time. More are faster and take more memory.
   repairs-at-once: 4
   # Percentage of the time that repairs may run while clients are busy, unless they are urgent.
-  busy-share-percent: 15
+  busy-share-percent: 50
 # Reading all data again to find corruption.
 scrub:
   # Time in which all data of an SSD is read.

@@ -73,8 +73,11 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
   /** Delay of a group after an abandoned verification. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
-  /** The most repairs that a verification waits for at once; each is kept in memory. */
-  private static final int MAX_REPAIRS = 500;
+  /**
+   * The most repairs that a verification waits for at once. Those of all groups must end within the
+   * timeout, also if they are packs on busy hard disks.
+   */
+  private static final int MAX_REPAIRS = 128;
 
   private final CurrentClusterMap map;
   private final Function<DiskId, Optional<ShardDisk>> disks;

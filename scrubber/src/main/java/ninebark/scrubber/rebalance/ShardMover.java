@@ -46,6 +46,9 @@ final class ShardMover {
   /** Shards of a move that are moved at once: they share the syncs of their disk. */
   private static final int AT_ONCE = 8;
 
+  /** Limit of their bytes. So the shards of packs are read one by one, each with one seek. */
+  private static final long BATCH_BYTES = 6 << 20;
+
   /** The most shards of all moves together that are in memory. */
   private static final int ALL_AT_ONCE = 32;
 
@@ -175,15 +178,28 @@ final class ShardMover {
       throws IOException, InterruptedException {
     var present = new ArrayList<ShardKey>();
     int at = 0;
-    for (; at < all.size() && mayContinue.getAsBoolean(); at += AT_ONCE) {
+    while (at < all.size() && mayContinue.getAsBoolean()) {
       long began = System.nanoTime();
-      present.addAll(moveBatch(all.subList(at, Math.min(all.size(), at + AT_ONCE)), from, to));
+      var batch = firstBatch(all.subList(at, all.size()));
+      present.addAll(moveBatch(batch, from, to));
+      at += batch.size();
       rest(System.nanoTime() - began);
     }
     if (!present.isEmpty()) {
       from.erase(present);
     }
     return at >= all.size();
+  }
+
+  /** Returns the first shards that may be moved at once, at least one. */
+  static List<StoredShard> firstBatch(List<StoredShard> shards) {
+    long batchBytes = shards.getFirst().shardBytes();
+    int count = 1;
+    while (count < Math.min(AT_ONCE, shards.size())
+        && batchBytes + shards.get(count).shardBytes() <= BATCH_BYTES) {
+      batchBytes += shards.get(count++).shardBytes();
+    }
+    return shards.subList(0, count);
   }
 
   /** Moves shards at once; returns those that the target has. */

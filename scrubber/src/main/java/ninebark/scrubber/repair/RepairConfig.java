@@ -9,8 +9,8 @@ import java.time.Duration;
  *     elsewhere
  * @param networkFaultPercent if more of the disks go offline together, the network is suspected,
  *     and stripes that can still lose several shards are not repaired for {@code grace}
- * @param repairsAtOnce stripes repaired at the same time; each takes the memory of a stripe and its
- *     parity
+ * @param repairsAtOnce stripes repaired at the same time; fewer if their shards need too much
+ *     memory
  * @param busySharePercent share of the time for repairs of stripes that can still lose several
  *     shards, while clients are busy
  * @param internal limits that only tests change
@@ -25,7 +25,7 @@ public record RepairConfig(
   static final Duration NETWORK_FAULT_WINDOW = Duration.ofMinutes(10);
 
   /**
-   * The same share for stripes that can lose only one more shard. Stripes that can lose none are
+   * The least share for stripes that can lose only one more shard. Stripes that can lose none are
    * repaired without a pause.
    */
   static final int URGENT_SHARE_PERCENT = 50;
@@ -59,7 +59,7 @@ public record RepairConfig(
   }
 
   public static final RepairConfig DEFAULT =
-      new RepairConfig(Duration.ofMinutes(15), 10, 4, 15, Internal.DEFAULT);
+      new RepairConfig(Duration.ofMinutes(15), 10, 4, 50, Internal.DEFAULT);
 
   public RepairConfig {
     if (grace.isNegative()) {

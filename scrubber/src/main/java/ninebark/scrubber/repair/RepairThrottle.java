@@ -9,7 +9,7 @@ import ninebark.scrubber.throttle.BackgroundThrottle;
  * <p>A repair moves bytes as fast as the disks allow. After a repair that took time T with a share
  * s, its slot rests for {@code T * (1 - s) / s}, so all slots together take the share s of the
  * disks. T grows when clients use the disks, and so does the rest. A stripe without remaining
- * redundancy has the share 1, and also takes slots that rest.
+ * redundancy has the share 1, and also takes slots that rest. No slot rests while clients are idle.
  *
  * <p>Threads: one at a time.
  */
@@ -54,9 +54,11 @@ final class RepairThrottle {
   }
 
   private int sharePercent(int remainingRedundancy, boolean clientsAreBusy) {
-    if (remainingRedundancy <= 0 || (remainingRedundancy == 1 && !clientsAreBusy)) {
+    if (remainingRedundancy <= 0 || !clientsAreBusy) {
       return 100;
     }
-    return remainingRedundancy == 1 ? RepairConfig.URGENT_SHARE_PERCENT : config.busySharePercent();
+    return remainingRedundancy == 1
+        ? Math.max(RepairConfig.URGENT_SHARE_PERCENT, config.busySharePercent())
+        : config.busySharePercent();
   }
 }

@@ -495,6 +495,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
       join(thread, until);
     }
     write(locked(schedule::takeChanges));
+    repair.releaseMemory();
   }
 
   private static void join(Thread thread, long untilNanos) {

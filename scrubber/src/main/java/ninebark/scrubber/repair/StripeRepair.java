@@ -2,9 +2,9 @@ package ninebark.scrubber.repair;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.lang.foreign.SegmentAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +14,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import ninebark.erasure.Codec;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.scrubber.journal.StripeKey;
+import ninebark.scrubber.throttle.ShardMemory;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -51,12 +53,16 @@ final class StripeRepair {
   /** Number of attempts after which a shard is written although no other shard verifies it. */
   private static final int ATTEMPTS_BEFORE_UNVERIFIED = 5;
 
+  /** With the usual heap, this is room for four packs of eight shards, or two of sixteen. */
+  private static final int MEMORY_PERCENT = 55;
+
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final Function<Scheme, Codec> codecs;
   private final Function<StripeKey, StripeReferenceState> referenceState;
   private final ParallelTasks parallel;
   private final Duration deadline;
-  private final RepairMemory memoryPool = new RepairMemory();
+  private final ShardMemory memoryPool = ShardMemory.percentOfHeap(MEMORY_PERCENT);
+  private final SequentialReads reads = new SequentialReads();
 
   StripeRepair(
       Function<DiskId, Optional<ShardDisk>> disks,
@@ -84,22 +90,20 @@ final class StripeRepair {
 
   /** Frees memory while no repair runs. */
   void releaseMemory() {
-    memoryPool.releaseMemory();
+    memoryPool.releaseIdle();
   }
 
   RepairOutcome run(PlannedRepair plan) throws InterruptedException {
     if (referenceState.apply(plan.loss().stripe()) == StripeReferenceState.ORPHANED) {
       return new RepairOutcome.Unreferenced();
     }
-    try (var memory = memoryPool.take()) {
-      return new Attempt(plan, memory).run();
-    }
+    return new Attempt(plan).run();
   }
 
   private final class Attempt {
     private final PlannedRepair plan;
     private final StripeKey stripe;
-    private final SegmentAllocator memory;
+
     private final Map<Integer, Found> results = new HashMap<>();
     private final Queue<DamagedShard> damagedShards = new ConcurrentLinkedQueue<>();
     private long readBytes;
@@ -107,9 +111,9 @@ final class StripeRepair {
     /** True if any disk did not respond, also one that may have a shard during a move. */
     private volatile boolean wasDiskUnavailable;
 
-    Attempt(PlannedRepair plan, SegmentAllocator memory) {
+    Attempt(PlannedRepair plan) {
       this.plan = plan;
-      this.memory = memory;
+
       stripe = plan.loss().stripe();
     }
 
@@ -127,7 +131,9 @@ final class StripeRepair {
                 .formatted(label.get().scheme(), plan.group().scheme()));
       }
       results.clear();
-      return repair(new StripeShards(label.get(), codecs.apply(label.get().scheme()), memory));
+      try (var memory = memoryPool.take(StripeShards.memoryBytes(label.get()))) {
+        return repair(new StripeShards(label.get(), codecs.apply(label.get().scheme()), memory));
+      }
     }
 
     /**
@@ -162,13 +168,22 @@ final class StripeRepair {
       }
     }
 
+    /**
+     * Returns the shards, those of lost and avoided disks last. The first one supplies both the
+     * label and the checksums for the verification, which share a header and so cost one seek.
+     */
+    private List<Integer> byPreference() {
+      return IntStream.range(0, plan.group().scheme().n())
+          .boxed()
+          .sorted(
+              Comparator.comparing((Integer shard) -> plan.loss().shards().contains(shard))
+                  .thenComparing(shard -> plan.avoid().contains(plan.group().disks().get(shard))))
+          .toList();
+    }
+
     /** Returns the label of a shard, if possible of one that is not lost. */
     private Optional<ShardLabel> label() throws InterruptedException {
-      List<Integer> candidates = new ArrayList<>();
-      for (int shard = 0; shard < plan.group().scheme().n(); shard++) {
-        candidates.add(plan.loss().shards().contains(shard) ? candidates.size() : 0, shard);
-      }
-      for (int shard : candidates) {
+      for (int shard : byPreference()) {
         var label = new ArrayList<ShardLabel>(1);
         results.put(shard, query(shard, disk -> label.add(disk.label(stripe.shard(shard)))));
         stopIfInterrupted();
@@ -244,6 +259,11 @@ final class StripeRepair {
           boolean avoided = plan.avoid().contains(plan.group().disks().get(shard));
           candidates.add(avoided ? candidates.size() : preferredCount(candidates), shard);
         }
+      }
+      // The shard that has supplied the label is kept for the verification.
+      Integer labelled = byPreference().getFirst();
+      if (candidates.remove(labelled)) {
+        candidates.add(preferredCount(candidates), labelled);
       }
       while (!bytes.isEnough() && !candidates.isEmpty()) {
         int needed = plan.group().scheme().k() - bytes.known().size();
@@ -387,10 +407,9 @@ final class StripeRepair {
       if (wrongShard.isEmpty()) {
         return attempted(intact, "its shards contradict each other");
       }
+      bytes.forget(wrongShard.get());
       return write(
-          withoutShard(bytes, wrongShard.get()),
-          intact.plus(suspects.without(wrongShard.get())),
-          lost.with(wrongShard.get()));
+          bytes, intact.plus(suspects.without(wrongShard.get())), lost.with(wrongShard.get()));
     }
 
     private RepairOutcome write(StripeShards bytes, ShardSet intact, ShardSet lost)
@@ -400,19 +419,6 @@ final class StripeRepair {
       }
       bytes.compute(lost);
       return write(bytes, intact, lost, 0);
-    }
-
-    private StripeShards withoutShard(StripeShards bytes, int wrong) {
-      var others =
-          new StripeShards(
-              bytes.label(stripe.shard(0)), codecs.apply(plan.group().scheme()), memory);
-      for (int shard = 0; shard < plan.group().scheme().n(); shard++) {
-        if (shard != wrong && bytes.known().contains(shard) && !bytes.isImplied(shard)) {
-          others.segment(shard).copyFrom(bytes.segment(shard));
-          others.markKnown(shard);
-        }
-      }
-      return others;
     }
 
     private void readAll(StripeShards bytes) throws InterruptedException {
@@ -433,7 +439,7 @@ final class StripeRepair {
         work.add(
             () -> {
               var into = bytes.segment(shard);
-              found.put(shard, query(shard, disk -> disk.read(stripe.shard(shard), 0, into)));
+              found.put(shard, query(shard, disk -> reads.read(disk, stripe.shard(shard), into)));
             });
       }
       parallel.all(work);

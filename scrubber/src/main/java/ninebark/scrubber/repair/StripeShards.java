@@ -19,7 +19,8 @@ public final class StripeShards {
   private final Codec codec;
   private final int storedData;
   private final MemorySegment[] segments;
-  private final MemorySegment scratch;
+  private final SegmentAllocator memory;
+  private Optional<MemorySegment> scratch = Optional.empty();
   private ShardSet known = ShardSet.EMPTY;
 
   /**
@@ -39,7 +40,14 @@ public final class StripeShards {
         known = known.with(shard);
       }
     }
-    scratch = memory.allocate(label.shardBytes(), 64);
+    this.memory = memory;
+  }
+
+  /** Returns the memory for all shards of a stripe. Comparing them needs one shard more. */
+  static long memoryBytes(ShardLabel label) {
+    return (long) label.scheme().n()
+        * Math.ceilDiv(label.shardBytes(), DiskFile.PAGE_BYTES)
+        * DiskFile.PAGE_BYTES;
   }
 
   /** Returns true if the shard is all zero and never stored. */
@@ -82,9 +90,15 @@ public final class StripeShards {
 
   private MemorySegment computeSeparately(int shard, ShardSet from) {
     var separate = segments.clone();
-    separate[shard] = scratch;
+    scratch = scratch.or(() -> Optional.of(memory.allocate(label.shardBytes(), 64)));
+    separate[shard] = scratch.get();
     codec.reconstruct(separate, from.without(shard), ShardSet.of(shard), label.shardBytes());
-    return scratch;
+    return separate[shard];
+  }
+
+  /** Marks a shard as unknown, so that it can be computed from the others. */
+  void forget(int shard) {
+    known = known.without(shard);
   }
 
   /** Returns true if the known shards agree; k or fewer always do. */

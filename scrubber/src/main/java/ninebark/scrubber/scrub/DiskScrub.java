@@ -1,8 +1,6 @@
 package ninebark.scrubber.scrub;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -14,6 +12,7 @@ import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.throttle.BackgroundThrottle;
+import ninebark.scrubber.throttle.ShardMemory;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
@@ -26,7 +25,6 @@ import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
-import ninebark.storagenode.file.DiskFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,9 +44,6 @@ final class DiskScrub implements Worker.Owner {
 
   /** Most bytes of one read. A hard disk transfers them in a few times the duration of a seek. */
   private static final int MAX_READ_BYTES = 5 << 20;
-
-  /** Size of the first buffer, which grows with the shards. */
-  private static final int MIN_BUFFER_BYTES = 256 << 10;
 
   /** Largest share of a disk's time while clients are busy, also for a pass that is late. */
   private static final int BUSY_SHARE_PERCENT = 33;
@@ -73,7 +68,7 @@ final class DiskScrub implements Worker.Owner {
   private final InstantSource clock;
   private final ScrubMetrics.OfDisk metrics;
   private final ScrubSpeed speed = new ScrubSpeed();
-  private MemorySegment buffer = MemorySegment.NULL;
+  private final ShardMemory memory;
   private volatile ScrubProgress progress;
   private volatile boolean isRequested;
   private volatile double bytesPerSecond;
@@ -98,6 +93,7 @@ final class DiskScrub implements Worker.Owner {
       Duration startDelay,
       GroupId firstGroup,
       ScrubRate rate,
+      ShardMemory memory,
       BooleanSupplier clientsAreBusy,
       ScrubControl control,
       RepairRequests repairs,
@@ -110,6 +106,7 @@ final class DiskScrub implements Worker.Owner {
     this.startDelay = startDelay;
     this.firstGroup = firstGroup;
     this.rate = rate;
+    this.memory = memory;
     this.clientsAreBusy = clientsAreBusy;
     this.control = control;
     rounds = new WorkerRounds("scrub", control::isClosed);
@@ -162,6 +159,8 @@ final class DiskScrub implements Worker.Owner {
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
+    } finally {
+      memory.releaseIdle();
     }
   }
 
@@ -241,7 +240,9 @@ final class DiskScrub implements Worker.Owner {
         }
         int bytes = Math.min(MAX_READ_BYTES, shard.shardBytes() - offset);
         long began = System.nanoTime();
-        disk.read(shard.key(), offset, buffer(bytes));
+        try (var buffer = memory.take(bytes)) {
+          disk.read(shard.key(), offset, buffer.allocate(bytes));
+        }
         metrics.bytes.increment(bytes);
         var shortest = withRest(began);
         speed.add(bytes, shortest);
@@ -261,16 +262,6 @@ final class DiskScrub implements Worker.Owner {
     }
     progress = progress.checked(shard.key(), shard.shardBytes(), damage);
     return true;
-  }
-
-  private MemorySegment buffer(int bytes) {
-    if (buffer.byteSize() < bytes) {
-      buffer =
-          Arena.ofAuto()
-              .allocate(
-                  Math.clamp(2L * bytes, MIN_BUFFER_BYTES, MAX_READ_BYTES), DiskFile.PAGE_BYTES);
-    }
-    return buffer.asSlice(0, bytes);
   }
 
   /** Returns the time of a read that has just ended, with the pause that busy clients get. */
@@ -315,6 +306,7 @@ final class DiskScrub implements Worker.Owner {
       metrics.repaired.increment(found.repairedCount());
       progress = progress.inspected(0, found.damageCount());
     }
+    memory.releaseIdle();
     Instant now = clock.instant();
     progress = progress.end(now);
     isRequested = false;

@@ -24,6 +24,7 @@ import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.repair.RepairRequests;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.throttle.ClientLoad;
+import ninebark.scrubber.throttle.ShardMemory;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
@@ -51,6 +52,9 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
   private static final Duration NOTE_INTERVAL = Duration.ofSeconds(10);
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Memory for the reads of all disks; a disk needs none between its reads. */
+  private static final int MEMORY_PERCENT = 15;
 
   /**
    * The state of one disk's scrub.
@@ -133,6 +137,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     this.journal = journal;
     this.control = control;
     var rate = new ScrubRate(config.maxBytesPerSecond());
+    var buffers = ShardMemory.percentOfHeap(MEMORY_PERCENT);
     newScrub =
         place -> {
           var metrics = new ScrubMetrics.OfDisk(meters, place);
@@ -148,6 +153,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
                   config.startDelay(),
                   firstGroup(place.disk(), map.get()),
                   rate,
+                  buffers,
                   load::isBusy,
                   control,
                   repairs,

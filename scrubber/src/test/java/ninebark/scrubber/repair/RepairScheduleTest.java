@@ -476,4 +476,16 @@ class RepairScheduleTest {
       }
     }
   }
+
+  @Test
+  void a_stripe_with_much_redundancy_does_not_rest_while_clients_are_idle() {
+    var schedule = new RepairSchedule(config(100, 1, 100));
+    world.busy = false;
+    schedule.report(loss(0, 1, START, 5), world);
+    schedule.report(loss(1, 2, START, 5), world);
+    var first = schedule.begin(world, now).getFirst();
+    pass(Duration.ofSeconds(2));
+    schedule.ended(first, intact(first), world, now);
+    assertThat(schedule.begin(world, now)).hasSize(1);
+  }
 }

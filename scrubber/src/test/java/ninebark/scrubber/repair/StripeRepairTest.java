@@ -16,6 +16,7 @@ import ninebark.scrubber.MemoryCluster;
 import ninebark.scrubber.MemoryCluster.Stripe;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.ShardKey;
 import org.junit.jupiter.api.Test;
 
 /** The reads, verification and writes of one repair, and its state after an early end. */
@@ -382,6 +383,23 @@ class StripeRepairTest {
         assertThat(attempt(stripe, 3).problem()).isEqualTo(Optional.empty());
         assertThat(cluster.isComplete(stripe)).isTrue();
       }
+    }
+  }
+
+  @Test
+  void one_header_supplies_the_label_and_verifies_the_repair() throws Exception {
+    for (int lost = 0; lost < SCHEME.n(); lost++) {
+      var stripe = write();
+      lose(stripe, lost);
+      List<ShardKey> headers = new ArrayList<>();
+      cluster.listener =
+          (query, _, key) -> {
+            if (query.equals("label") || query.equals("attests")) {
+              headers.add(key);
+            }
+          };
+      assertThat(attempt(stripe, lost).work().repairedCount()).isEqualTo(1);
+      assertThat(headers).hasSize(2).containsOnly(headers.getFirst());
     }
   }
 }

@@ -24,6 +24,7 @@ import ninebark.scrubber.MemoryDisk;
 import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.journal.StripeLoss;
+import ninebark.scrubber.throttle.ShardMemory;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskLocation;
@@ -77,6 +78,7 @@ class DiskScrubTest {
         Duration.ZERO,
         new GroupId(firstGroup),
         new ScrubRate(Long.MAX_VALUE),
+        ShardMemory.percentOfHeap(10),
         () -> false,
         control,
         new ReportedLosses(found::add, () -> urgent),
