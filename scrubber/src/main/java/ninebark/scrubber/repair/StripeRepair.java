@@ -261,8 +261,8 @@ final class StripeRepair {
         }
       }
       // The shard that has supplied the label is kept for the verification.
-      Integer labelled = byPreference().getFirst();
-      if (candidates.remove(labelled)) {
+      int labelled = byPreference().getFirst();
+      if (candidates.removeIf(shard -> shard == labelled)) {
         candidates.add(preferredCount(candidates), labelled);
       }
       while (!bytes.isEnough() && !candidates.isEmpty()) {
