@@ -43,6 +43,7 @@ class ReplaceDiskIT {
         assertThat(run(store.pages(), drive, List.of(), _ -> {}))
             .describedAs("the same command again")
             .containsExactly(
+                "A drive of this store takes about 60 s to rebuild.",
                 "Disk %s stays in use. To release it: add --yes"
                     .formatted(idOf(store.pages(), drive).substring(0, 8)));
       }
