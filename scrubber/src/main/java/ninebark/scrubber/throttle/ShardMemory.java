@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.storagenode.file.HugePages;
@@ -39,7 +40,7 @@ public final class ShardMemory {
   private final Duration stallTime;
 
   /** Serves takers in their order, so that small pieces do not starve a large one. */
-  private final ReentrantLock turn = new ReentrantLock(true);
+  private final Semaphore turn = new Semaphore(1, true);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition returned = lock.newCondition();
@@ -63,11 +64,11 @@ public final class ShardMemory {
 
   /** Returns memory with undefined content; waits while too much is in use. */
   public Piece take(long bytes) throws InterruptedException {
-    turn.lockInterruptibly();
+    turn.acquire();
     try {
       return takeInTurn(Math.ceilDiv(bytes, STEP_BYTES) * STEP_BYTES);
     } finally {
-      turn.unlock();
+      turn.release();
     }
   }
 
