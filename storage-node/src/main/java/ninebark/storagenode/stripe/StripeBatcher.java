@@ -10,8 +10,8 @@ import ninebark.storagenode.WriteBatch;
 /**
  * Sends concurrent stripes of one shape to the same placement group, where they share their syncs.
  *
- * <p>A batch has fewer stripes than were recently written at once. So a single client never waits,
- * and some clients go on while the disks work.
+ * <p>A batch has half of the stripes that were recently written at once. So a single client never
+ * waits, and the other half goes on while the disks work.
  *
  * <p>Threads: safe for any number.
  */
@@ -68,7 +68,7 @@ final class StripeBatcher {
     if (current.isEmpty()) {
       group = Optional.of(chosen.id());
       id++;
-      size = Math.clamp(Math.min(peakCount * 3 / 4, MAX_BYTES / bytes), 1, MAX_STRIPES);
+      size = Math.clamp(Math.min(peakCount / 2, MAX_BYTES / bytes), 1, MAX_STRIPES);
       joinedCount = 0;
       peakCount = writingCount;
       dueNanos = now + Math.min(DELAY_FACTOR * writeNanos, WriteBatch.MAX_DELAY_NANOS);

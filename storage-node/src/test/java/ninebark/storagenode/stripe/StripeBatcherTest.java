@@ -62,7 +62,8 @@ class StripeBatcherTest {
                 Collectors.groupingBy(
                     member -> member.batch().id(),
                     Collectors.mapping(StripeBatcher.Member::group, Collectors.toSet())));
-    assertThat(byBatch.values()).hasSizeLessThanOrEqualTo(10).allMatch(used -> used.size() == 1);
+    assertThat(write(16)).allMatch(member -> member.batch().size() == 8);
+    assertThat(byBatch.values()).hasSizeBetween(13, 14).allMatch(used -> used.size() == 1);
   }
 
   @Test
