@@ -57,6 +57,11 @@ final class CachedFile implements AutoCloseable {
   private final long mapping;
   private final int pageBytes;
 
+  /**
+   * The end of the last read. One that continues there will hardly miss, so it saves the question.
+   */
+  private volatile long lastEnd;
+
   private CachedFile(Calls calls, int descriptor, long mapping, int pageBytes) {
     this.calls = calls;
     this.descriptor = descriptor;
@@ -88,13 +93,14 @@ final class CachedFile implements AutoCloseable {
   /** Fills native memory. Returns false if some of the bytes are not in the page cache. */
   boolean read(MemorySegment into, long position) {
     try (var arena = Arena.ofConfined()) {
-      if (lacksPages(position, position + into.byteSize(), arena)) {
+      if (position != lastEnd && lacksPages(position, position + into.byteSize(), arena)) {
         return false;
       }
       var vector = arena.allocate(IOVEC);
       vector.set(ADDRESS, 0, into);
       vector.set(JAVA_LONG, ADDRESS.byteSize(), into.byteSize());
       long read = (long) calls.preadv2.invokeExact(descriptor, vector, 1, position, RWF_NOWAIT);
+      lastEnd = position + read;
       return read == into.byteSize();
     } catch (Throwable bug) {
       throw new AssertionError("mincore or preadv2: linked with a wrong signature", bug);
