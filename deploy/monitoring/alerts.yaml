@@ -156,6 +156,23 @@ groups:
             users and keys that are newer than the last one are lost too. Run 'ninebark status', and look for 'snapshot' in the log of the process that
             leads the index.
 
+      - alert: NinebarkBackupBehind
+        expr: max by (job) (ninebark_backup_delay_seconds{job=~"ninebark.*"}) > 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup of {{ $labels.job }} is more than a day behind"
+          description: >-
+            Newer changes would be lost with the store. Run 'ninebark backup status' to see why.
+
+      - alert: NinebarkBackupProblem
+        expr: max by (job) (ninebark_backup_problems{job=~"ninebark.*"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.job }} needs attention"
+          description: >-
+            It is late, has failed its check, or needs a newer copy of the root key. Run 'ninebark backup status'.
+
       - alert: NinebarkRootKeyWithoutBackup
         expr: max by (job) (ninebark_status_root_key_backup{job=~"ninebark.*"}) == 0
         for: 1d

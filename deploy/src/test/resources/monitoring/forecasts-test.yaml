@@ -21,6 +21,10 @@ tests:
       - {series: 'ninebark_scrub_oldest_verification_timestamp_seconds{job="ninebark-bad", disk="1"}', values: "0x600"}
       - {series: 'ninebark_scrub_interval_seconds{job="ninebark-good", disk="1"}', values: "43200x600"}
       - {series: 'ninebark_scrub_oldest_verification_timestamp_seconds{job="ninebark-good", disk="1", instance="a"}', values: "0x600"}
+      - {series: 'ninebark_backup_delay_seconds{job="ninebark-bad"}', values: "0+300x600"}
+      - {series: 'ninebark_backup_delay_seconds{job="ninebark-good"}', values: "20x600"}
+      - {series: 'ninebark_backup_problems{job="ninebark-bad"}', values: "1x600"}
+      - {series: 'ninebark_backup_problems{job="ninebark-good"}', values: "0x600"}
       # The other gateway does the background work.
       - {series: 'ninebark_scrub_oldest_verification_timestamp_seconds{job="ninebark-good", disk="1", instance="b"}', values: "0+300x600"}
     promql_expr_test:
@@ -29,4 +33,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="NinebarkRootKeyWithoutBackup", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkDisksFillUp", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkBackupBehind", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkBackupProblem", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkScrubLate", job="ninebark-bad"}', value: 1}

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import ninebark.deploy.admin.audit.AuditCommand;
+import ninebark.deploy.admin.backup.ArchiveCommand;
+import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.cluster.ClusterCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
@@ -71,7 +73,9 @@ public final class Main implements Runnable {
           WatchCommand.class,
           EventsCommand.class,
           ReplicateCommand.class,
+          BackupCommand.class,
           RestoreCommand.class,
+          ArchiveCommand.class,
           StatusCommand.class,
           BenchCommand.class,
           DurabilityCommand.class,

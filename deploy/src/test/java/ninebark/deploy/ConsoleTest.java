@@ -591,6 +591,8 @@ class ConsoleTest {
           URI.create("http://" + first.admin()), StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
       page.run(
           """
+          location.hash = '#/backup';
+          await find('h2', 'This store has no backup');
           location.hash = '#/replication';
           await click('button', 'Set up a second site');
           await find('dialog .notice', 'turns on versioning in 1 bucket: photos');

@@ -18,9 +18,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import ninebark.deploy.admin.backup.ArchiveCommand;
+import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.migrate.MigrateCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
+import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.gateway.client.AdminConnection;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
@@ -394,8 +397,47 @@ class CopyTableTest {
   }
 
   @Test
-  void a_split_of_the_index_keeps_each_kind() throws Exception {
+  void a_backup_keeps_each_kind_and_restores_it_with_another_scheme() throws Exception {
+    startFirst();
+    var provider = new Site("provider", "");
+    var url = provider.link.address() + "/backup";
+    var key = folder.resolve("saved.key").toString();
+    var versions = first.versions(BUCKET).create().write();
+    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    backUp(first.data, url);
+    versions.change();
+    first.restart(CLASSES);
+    backUp(first.data, url);
+
+    var second = new Site("second", OTHER_SCHEME);
+    var restore = List.of("--from", url, "--key", key, "--data", "" + second.data);
+    assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+        .startsWith("0 ");
+    second.restart(OTHER_SCHEME);
+    assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+        .startsWith("0 ")
+        .contains("table: 0 versions restored");
+    assertAsDocumented("backup", first.facts(BUCKET), second.facts(BUCKET));
+
+    var files = folder.resolve("files");
+    assertThat(
+            CommandOutput.withExitCode(
+                new ArchiveCommand(environment()),
+                List.of("extract", "--from", url, "--key", key, "--to", "" + files)))
+        .startsWith("1 ")
+        .contains("SSE-C: not extracted");
+    for (var kind : List.of("in the index", "compressed", "KMS", "multipart")) {
+      assertThat(Files.readAllBytes(files.resolve(BUCKET).resolve(kind)))
+          .isEqualTo(read(first, BUCKET, kind));
+    }
+  }
+
+  @Test
+  void a_split_of_the_index_keeps_each_kind_also_in_the_backup() throws Exception {
     var data = folder.resolve("cluster");
+    var provider = new Site("provider", CLASSES);
+    var url = provider.link.address() + "/backup";
+    var key = folder.resolve("saved.key").toString();
     BucketFacts before;
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
         var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
@@ -404,6 +446,8 @@ class CopyTableTest {
           .write()
           .change();
       before = BucketFacts.of(client, BUCKET);
+      CommandOutput.printed(0, "keys", "backup", key, "--data", "" + data);
+      backUp(data, url);
       // Each kind moves to the new partition.
       var from =
           new KeyPosition(cluster.index.findBucket(BUCKET).orElseThrow().id(), ObjectKey.LOWEST);
@@ -414,7 +458,20 @@ class CopyTableTest {
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
         var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
       assertAsDocumented("split of the index", before, BucketFacts.of(client, BUCKET));
+
+      var _ = client.send("PUT", S3Client.path(BUCKET, "in the index"), Headers.EMPTY, new byte[1]);
+      backUp(data, url);
+      var restore = List.of("--from", url, "--key", key, "--data", "" + provider.data);
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+          .startsWith("0 ");
+      assertAsDocumented("backup", BucketFacts.of(client, BUCKET), provider.facts(BUCKET));
     }
+  }
+
+  private static void backUp(Path data, String url) {
+    var start = List.of("start", "--to", url, "--wait", "--data", "" + data);
+    assertThat(CommandOutput.withExitCode(new BackupCommand(environment()), start))
+        .startsWith("0 ");
   }
 
   private static URI endpoint(TestCluster cluster) {

@@ -20,7 +20,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.ReplicationStatus;
 
-/** Objects with odd metadata on their way to a second site and a backup. */
+/** Objects with odd metadata on their way to a second site. */
 @Tag("gate")
 class HostileCopiesTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -39,18 +39,17 @@ class HostileCopiesTest {
     here = first.client();
     there = second.client();
     here.createBucket(r -> r.bucket(BUCKET));
-    for (var target : List.of("", "/backup")) {
-      var command =
-          new ReplicateCommand(
-              Map.of(
-                  "AWS_ACCESS_KEY_ID",
-                  StoreProcess.ACCESS_KEY,
-                  "AWS_SECRET_ACCESS_KEY",
-                  StoreProcess.SECRET_KEY));
-      var arguments =
-          List.of("start", "--to", second.endpoint() + target, "--admin", first.admin());
-      assertThat(CommandOutput.withExitCode(command, arguments)).startsWith("0 ");
-    }
+
+    var command =
+        new ReplicateCommand(
+            Map.of(
+                "AWS_ACCESS_KEY_ID",
+                StoreProcess.ACCESS_KEY,
+                "AWS_SECRET_ACCESS_KEY",
+                StoreProcess.SECRET_KEY));
+    var arguments =
+        List.of("start", "--to", second.endpoint().toString(), "--admin", first.admin());
+    assertThat(CommandOutput.withExitCode(command, arguments)).startsWith("0 ");
   }
 
   @AfterAll
@@ -71,39 +70,17 @@ class HostileCopiesTest {
   }
 
   private static void awaitCopies(String key) throws Exception {
-    Await.await(TIMEOUT, () -> exists(BUCKET, key) && exists("backup", BUCKET + "/" + key));
+    Await.await(TIMEOUT, () -> exists(BUCKET, key));
   }
 
   @Test
-  void an_object_with_the_metadata_of_a_backup_is_failed_and_not_completed() throws Exception {
-    here.putObject(
-        r -> r.bucket(BUCKET).key("marked").metadata(Map.of("ninebark-version-id", "x")),
-        RequestBody.fromString("x"));
-
-    Await.await(TIMEOUT, () -> status("marked") != ReplicationStatus.PENDING);
-    assertThat(status("marked")).isEqualTo(ReplicationStatus.FAILED);
-  }
-
-  @Test
-  void a_key_that_is_too_long_for_the_backup_delays_no_other() throws Exception {
-    var key = "k".repeat(1024);
-    var version =
-        here.putObject(r -> r.bucket(BUCKET).key(key), RequestBody.fromString("x")).versionId();
-    Await.await(TIMEOUT, () -> status(key) == ReplicationStatus.FAILED);
-    here.deleteObject(r -> r.bucket(BUCKET).key(key).versionId(version));
-    here.putObject(r -> r.bucket(BUCKET).key("later"), RequestBody.fromString("x"));
-
-    awaitCopies("later");
-  }
-
-  @Test
-  void metadata_that_the_backup_can_never_take_reaches_the_second_site() throws Exception {
-    // In a response, and so in the backup, its encoding is a third longer.
+  void the_widest_metadata_reaches_the_second_site() throws Exception {
+    // In a response, its encoding is a third longer.
     postForm("wide", "x-amz-meta-a", "ü".repeat(1000), "x".repeat(100_000));
     here.putObject(r -> r.bucket(BUCKET).key("next"), RequestBody.fromString("x"));
 
     Await.await(TIMEOUT, () -> status("next") == ReplicationStatus.COMPLETED);
-    Await.await(TIMEOUT, () -> status("wide") == ReplicationStatus.FAILED);
+    Await.await(TIMEOUT, () -> status("wide") == ReplicationStatus.COMPLETED);
     Await.await(TIMEOUT, () -> exists(BUCKET, "wide"));
     assertThat(there.headObject(r -> r.bucket(BUCKET).key("wide")).metadata())
         .isEqualTo(here.headObject(r -> r.bucket(BUCKET).key("wide")).metadata());
@@ -156,8 +133,7 @@ class HostileCopiesTest {
     postForm("moved", "x-amz-website-redirect-location", "/ü", "x");
 
     awaitCopies("moved");
-    assertThat(
-            there.headObject(r -> r.bucket("backup").key("shared/moved")).websiteRedirectLocation())
-        .isEqualTo("/%C3%BC");
+    assertThat(there.headObject(r -> r.bucket(BUCKET).key("moved")).websiteRedirectLocation())
+        .isEqualTo(here.headObject(r -> r.bucket(BUCKET).key("moved")).websiteRedirectLocation());
   }
 }

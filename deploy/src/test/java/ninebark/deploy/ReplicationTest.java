@@ -30,8 +30,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -458,11 +456,10 @@ class ReplicationTest {
         TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
   }
 
-  @ParameterizedTest(name = "to the second store{0}")
-  @ValueSource(strings = {"", "/backup"})
-  void failed_versions_stay_counted_after_a_restart_and_a_resync_corrects_the_count(String path)
+  @Test
+  void failed_versions_stay_counted_after_a_restart_and_a_resync_corrects_the_count()
       throws Exception {
-    var to = toSecond.address() + path;
+    var to = toSecond.address().toString();
     source.createBucket(r -> r.bucket(BUCKET));
     var deleted = putUnreadable("deleted");
     putUnreadable("kept");

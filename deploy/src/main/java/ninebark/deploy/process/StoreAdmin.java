@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.audit.DenialEndpoints;
+import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
@@ -173,6 +174,8 @@ final class StoreAdmin {
         new EventEndpoints(
                 data.index, gateway.destinations(), gateway.notifications()::failures, clock)
             .endpoints());
+    endpoints.putAll(
+        new BackupEndpoints(s3.backup, s3.restores, data.localKey.accessKeyId()).endpoints());
     endpoints.putAll(new ImportEndpoints(gateway.identities()).endpoints());
     endpoints.putAll(
         new KeysEndpoints(
@@ -261,7 +264,7 @@ final class StoreAdmin {
                     .flatMap(List::stream)
                     .toList(),
             gateway::deliveryProblems,
-            s3.replicatedBuckets::failedVersionCount,
+            s3.backup::knownStatus,
             s3.replicatedBuckets::sites,
             failedCommands,
             resources.workers()),

@@ -11,21 +11,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.erasure.md5.Md5Service;
 import ninebark.gateway.Gateway;
+import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.client.LocalClient;
-import ninebark.gateway.client.S3Client;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.record.audit.AuditCopy;
 import ninebark.gateway.record.audit.AuditDestination;
 import ninebark.gateway.record.audit.AuditWriter;
-import ninebark.gateway.remote.backup.SettingsBackup;
+import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.backup.Backup;
+import ninebark.gateway.remote.backup.RestoreTarget;
+import ninebark.gateway.remote.backup.Restores;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
@@ -33,7 +35,7 @@ import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.metadata.TracedIndex;
 import ninebark.storagenode.background.ClientTraffic;
 
-/** The third part of a {@link Store}: the S3 endpoint, its audit log, and replication. */
+/** The third part of a {@link Store}: the S3 endpoint, its audit log, replication and backup. */
 final class StoreGateway {
   /** One worker hashes up to 16 uploads together, several times as fast as one core hashes one. */
   private static final int MD5_WORKERS =
@@ -51,6 +53,8 @@ final class StoreGateway {
   final Gateway gateway;
   final IdentityReplication identityReplication;
   final ReplicatedBuckets replicatedBuckets;
+  final Backup backup;
+  final Restores restores;
 
   /**
    * @param drainTimeout returns the time for running requests when the store is closed
@@ -105,9 +109,36 @@ final class StoreGateway {
                 gateway.replicationTargets(),
                 copies,
                 identityReplication,
-                data::isRootKeySaved,
                 clock,
                 meters));
+    var identities = new IdentityTransfer(gateway.identities(), new SecretBox(data.rootKeys));
+    var source =
+        new ArchiveSource(
+            data.folder.cluster(),
+            data.index,
+            workers.stripes,
+            identities,
+            ArchiveSource.Selection.ALL);
+    backup =
+        resources.add(
+            new Backup(
+                source,
+                data.cipher,
+                data::isRootKeySaved,
+                workers.isBackgroundLeader,
+                clock,
+                meters));
+    restores =
+        resources.add(
+            new Restores(
+                new RestoreTarget(
+                    data.index,
+                    workers.stripes,
+                    data.cipher,
+                    data.classes,
+                    identities,
+                    () -> inputs.random().nextLong() & Long.MAX_VALUE,
+                    !data.rootKey.isInEnvironment())));
     auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
     data.shareSecrets();
@@ -116,17 +147,15 @@ final class StoreGateway {
   void start(BooleanSupplier isBackgroundLeader) {
     gateway.startBackgroundWork(isBackgroundLeader);
     replicatedBuckets.start(isBackgroundLeader);
+    backup.start();
   }
 
-  private Replication replication(ClientTraffic traffic) throws IOException {
-    var own = new S3Client(LocalServer.url(gateway.address()), data.localKey, Optional.empty());
-    var settings = new SettingsBackup(data.folder.cluster(), own, gateway.identities()::epoch);
+  private Replication replication(ClientTraffic traffic) {
     var copies =
         new Replication(
             data.index,
             gateway.replicationTargets(),
-            own,
-            settings,
+            data.folder.cluster(),
             gateway.storedBytes(),
             traffic);
     gateway.replicationTargets().setTest(copies::test);

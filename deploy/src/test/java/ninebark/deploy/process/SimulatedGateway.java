@@ -28,14 +28,11 @@ import ninebark.gateway.GatewayConfig;
 import ninebark.gateway.access.Account;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.identities.SecretBox;
-import ninebark.gateway.client.ClientKey;
-import ninebark.gateway.client.S3Client;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
-import ninebark.gateway.remote.backup.SettingsBackup;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
@@ -302,22 +299,16 @@ public final class SimulatedGateway {
             AuditLog.NONE,
             meters);
     replicationTargets = gateway.replicationTargets();
-    var own =
-        new S3Client(
-            endpoint(host),
-            new ClientKey(ACCESS_KEY, SECRET_KEY, Optional.empty()),
-            Optional.empty());
-    var settings = new SettingsBackup(new UUID(0, 1), own, gateway.identities()::epoch);
+
     var copies =
-        new Replication(index, replicationTargets, own, settings, gateway.storedBytes(), traffic);
+        new Replication(index, replicationTargets, new UUID(0, 1), gateway.storedBytes(), traffic);
     replicationTargets.setTest(copies::test);
     var sender = new ChangeSender("replication", copies, index, clock, meters);
     gateway.feeds().add(sender);
     replicationTargets.setProgress(new ReplicationProgress(clock.instant(), sender::failures));
     var identities = new IdentityReplication(gateway.identities().shared(), clock);
     var replicated =
-        new ReplicatedBuckets(
-            index, replicationTargets, copies, identities, () -> true, clock, meters);
+        new ReplicatedBuckets(index, replicationTargets, copies, identities, clock, meters);
     diskPages =
         new DiskEndpoints(
                 map,
@@ -406,13 +397,8 @@ public final class SimulatedGateway {
   public String addReplica(String bucket, InetAddress host, String replica) throws IOException {
     var target =
         new ReplicationTarget(
-            endpoint(host),
-            replica,
-            ACCESS_KEY,
-            SECRET_KEY,
-            Bandwidth.UNLIMITED,
-            new ReplicationTarget.Form.Replica(),
-            false);
+            endpoint(host), replica, ACCESS_KEY, SECRET_KEY, Bandwidth.UNLIMITED, false);
+
     replicationTargets.add(
         index.query(new Query.FindBucket(new BucketName(bucket))).orElseThrow(), target);
     return target.arn();
@@ -430,7 +416,7 @@ public final class SimulatedGateway {
             .handler()
             .handle(
                 new AdminEndpoint.Request(
-                    QueryParameters.parse("node=" + node, 1).orElseThrow(), ""));
+                    QueryParameters.parse("node=" + node, 1).orElseThrow(), "", ACCESS_KEY));
     return response.status() == 200 ? Optional.empty() : Optional.of(response.text());
   }
 

@@ -98,18 +98,6 @@ public final class S3Client implements AutoCloseable {
   public static final class RequestRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** Errors for objects that the other store can never take. */
-    private static final Set<String> IMPOSSIBLE =
-        Set.of(
-            "InvalidRedirectLocation",
-            "InvalidTag",
-            "KeyTooLongError",
-            "MetadataTooLarge",
-            "RequestHeaderSectionTooLarge",
-            "XMinioInvalidObjectName",
-            "XMinioObjectExistsAsDirectory",
-            "XMinioParentIsObject");
-
     private final transient S3Client client;
     private final int status;
     private final String code;
@@ -127,11 +115,6 @@ public final class S3Client implements AutoCloseable {
     /** Returns true if this client sent the request. */
     public boolean isOf(S3Client other) {
       return client == other;
-    }
-
-    /** Returns true if no retry can succeed, because of the object's name or metadata. */
-    public boolean isImpossibleObject() {
-      return IMPOSSIBLE.contains(code);
     }
 
     public int status() {
@@ -182,9 +165,9 @@ public final class S3Client implements AutoCloseable {
     this.learned = new Learned(new Signer(key.accessKeyId(), key.secret(), "us-east-1"));
   }
 
-  private S3Client(S3Client other, Headers common) {
+  private S3Client(S3Client other, Headers common, Duration timeout) {
     this.attempts = other.attempts;
-    this.timeout = other.timeout;
+    this.timeout = timeout;
     this.endpoint = other.endpoint;
     this.key = other.key;
     this.connection = other.connection;
@@ -197,7 +180,12 @@ public final class S3Client implements AutoCloseable {
    * rights. Closing this client closes it too.
    */
   public S3Client actingFor(AccountId account) {
-    return new S3Client(this, AccountHeader.of(account));
+    return new S3Client(this, AccountHeader.of(account), timeout);
+  }
+
+  /** Returns a client with the same connection and region. Closing this client closes it too. */
+  public S3Client withTimeout(Duration other) {
+    return new S3Client(this, common, other);
   }
 
   /** Returns the failure of a request that ran in another thread. */
@@ -257,7 +245,7 @@ public final class S3Client implements AutoCloseable {
   }
 
   /** Returns the number of responses so far, errors included. */
-  public long responseCount() {
+  private long responseCount() {
     return learned.responses.sum();
   }
 

@@ -1,5 +1,2 @@
-/**
- * Copies in other stores: replication to a second site, backups, and migration. All three use the
- * package {@code copy}.
- */
+/** Copies in other stores: replication to a second site, backups, and migration. */
 package ninebark.gateway.remote;

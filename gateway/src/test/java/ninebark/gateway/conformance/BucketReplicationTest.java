@@ -69,7 +69,6 @@ class BucketReplicationTest {
             "key",
             "secret",
             Bandwidth.UNLIMITED,
-            new ReplicationTarget.Form.Replica(),
             false);
     store.replicationTargets().add(bucket("copied"), other);
     return other.arn();

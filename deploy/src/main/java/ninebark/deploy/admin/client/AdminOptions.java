@@ -73,9 +73,13 @@ public final class AdminOptions {
 
   /** Sends a request and returns the response. */
   public String send(Request request) throws IOException, InterruptedException {
+    return request.send(client());
+  }
+
+  public AdminClient client() throws IOException {
     var server =
         new ChosenServer(ChosenServer.Listener.ADMIN, admin, data, profile, System.getenv());
-    return request.send(new AdminClient(server.address(), authorities, server::key));
+    return new AdminClient(server.address(), authorities, server::key);
   }
 
   public void print(String text) {

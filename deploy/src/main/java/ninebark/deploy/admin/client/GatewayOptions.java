@@ -3,11 +3,8 @@ package ninebark.deploy.admin.client;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.client.AdminConnection;
-import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
 import picocli.CommandLine.Option;
@@ -68,14 +65,16 @@ public final class GatewayOptions {
     return AdminConnection.open(endpoint(), authorities);
   }
 
-  /**
-   * Returns the same client as {@link #store}, although the AWS CLI's variables are for another.
-   */
-  public S3Client storeBesides(Map<String, String> environment) throws IOException {
-    var others = new HashMap<>(environment);
-    others.remove(AwsKeys.ID);
-    var server = new ChosenServer(ChosenServer.Listener.ENDPOINT, endpoint, data, profile, others);
-    return new S3Client(server.address(), server.key(), authorities);
+  /** Returns a client of the admin listener of the server on this machine. */
+  public AdminClient localAdmin() throws IOException {
+    if (endpoint.isPresent() || profile.isPresent()) {
+      throw new IOException(
+          "found --endpoint or --profile, expected neither: run this on the server's machine");
+    }
+    var server =
+        new ChosenServer(
+            ChosenServer.Listener.ADMIN, Optional.empty(), data, profile, System.getenv());
+    return new AdminClient(server.address(), authorities, server::key);
   }
 
   /** Returns a client of the store that speaks S3. */
@@ -90,10 +89,5 @@ public final class GatewayOptions {
   /** Returns the access key of an administrator. */
   public ClientKey key() throws IOException {
     return server().key();
-  }
-
-  /** Returns the value of {@code --data}. */
-  public Optional<Path> data() {
-    return data;
   }
 }

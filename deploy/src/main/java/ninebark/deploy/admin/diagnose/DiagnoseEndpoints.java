@@ -118,7 +118,7 @@ public record DiagnoseEndpoints(
         .map(
             endpoint -> {
               try {
-                return endpoint.handler().handle(new Request(QueryParameters.NONE, "")).text();
+                return endpoint.handler().handle(new Request(QueryParameters.NONE, "", "")).text();
               } catch (IOException | RuntimeException unavailable) {
                 return "not available: " + Failures.describe(unavailable) + "\n";
               }

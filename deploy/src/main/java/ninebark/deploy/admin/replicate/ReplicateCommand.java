@@ -5,7 +5,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,12 +59,8 @@ public final class ReplicateCommand extends CommandGroup {
             + " Versions keep their ids, times, metadata, tags and locks. Run the same command at"
             + " the other store to replicate in both directions; then applications may write to both.",
         "",
-        "With a bucket in the address, this makes a backup of all buckets in that bucket. Any store"
-            + " that speaks S3 can have it. 'ninebark restore --from' restores it.",
-        "",
-        "Examples:",
+        "Example:",
         "  ninebark replicate start --to https://second.example.org:9000 --to-profile second",
-        "  ninebark replicate start --to https://s3.example.org/backup --to-profile b --encrypt",
         ""
       })
   int start(
@@ -73,9 +68,7 @@ public final class ReplicateCommand extends CommandGroup {
               names = "--to",
               required = true,
               paramLabel = "URL",
-              description =
-                  "Address of the target's S3 endpoint, for a backup with /BUCKET or"
-                      + " /BUCKET/FOLDER.")
+              description = "Address of the target's S3 endpoint.")
           URI to,
       @Option(
               names = "--to-profile",
@@ -85,11 +78,6 @@ public final class ReplicateCommand extends CommandGroup {
                       + " variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default"
                       + " profile).")
           Optional<String> profile,
-      @Option(
-              names = "--encrypt",
-              description =
-                  "Encrypt the backup with the root key of this store, which restoring it needs.")
-          boolean isEncrypted,
       @Option(
               names = "--limit",
               paramLabel = "SIZE[@HOURS]",
@@ -106,8 +94,9 @@ public final class ReplicateCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var address = StoreAddress.parse("--to", to);
-    if (isEncrypted && !address.hasBucket()) {
-      throw invalid("--encrypt is for backups: expected --to with a bucket");
+    if (address.hasBucket()) {
+      throw invalid(
+          "--to: found a bucket, expected only the address of a site; for a backup, see 'ninebark backup start'");
     }
     var key = AwsKeys.require(environment, profile, "the other store", "--to-profile");
     if (key.sessionToken().isPresent()) {
@@ -119,7 +108,6 @@ public final class ReplicateCommand extends CommandGroup {
                 address,
                 key.accessKeyId(),
                 key.secret(),
-                isEncrypted,
                 limit.isPresent() ? bandwidth(limit.get()) : Bandwidth.UNLIMITED,
                 buckets.areAll()));
     var sources =
@@ -131,7 +119,7 @@ public final class ReplicateCommand extends CommandGroup {
                 .filter(source -> !source.hasVersioning())
                 .map(SetupView.Source::name)
                 .toList());
-    versioningNotice(unversioned, address, buckets).forEach(this::report);
+    versioningNotice(unversioned, buckets).forEach(this::report);
     if (!unversioned.isEmpty()
         && !isConfirmed
         && Terminal.isPresent()
@@ -139,7 +127,7 @@ public final class ReplicateCommand extends CommandGroup {
       report("ninebark: nothing was changed");
       return ExitCode.SOFTWARE;
     }
-    var differences = new LinkedHashSet<String>();
+
     boolean isComplete = true;
     for (var bucket : selected) {
       try {
@@ -154,14 +142,14 @@ public final class ReplicateCommand extends CommandGroup {
                 ReplicationView.class);
         report("bucket " + bucket + ": is being replicated");
         started.omitted().forEach(setting -> report("  not replicated: " + setting));
-        differences.addAll(started.differences());
+
       } catch (CommandRefusedException refused) {
         // The others can still be replicated.
         report("not replicated: " + refused.getMessage());
         isComplete = false;
       }
     }
-    differences.forEach(this::report);
+
     if (!isComplete) {
       return ExitCode.SOFTWARE;
     }
@@ -170,16 +158,13 @@ public final class ReplicateCommand extends CommandGroup {
   }
 
   /** Returns the lines about all buckets that get versioning: here, there and later. */
-  private static List<String> versioningNotice(
-      List<String> unversioned, StoreAddress to, BucketPatterns buckets) {
+  private static List<String> versioningNotice(List<String> unversioned, BucketPatterns buckets) {
     var lines = new ArrayList<>(VersioningNotice.of(unversioned));
-    if (!to.hasBucket()) {
-      lines.add("The replicated buckets get versioning at the second site.");
-    }
+    lines.add("The replicated buckets get versioning at the second site.");
     if (buckets.areAll()) {
       lines.add("Buckets that are created later get versioning when their replication starts.");
     }
-    if (unversioned.isEmpty() && !lines.isEmpty()) {
+    if (unversioned.isEmpty()) {
       lines.add(VersioningNotice.SPACE);
     }
     return lines;

@@ -109,7 +109,7 @@ public record ReplicateEndpoints(
     for (var bucket : allBuckets()) {
       rows.addAll(rows(bucket, state, verified));
     }
-    return new ReplicationView(rows, userRows(state.users()), arrivals(), List.of(), List.of());
+    return new ReplicationView(rows, userRows(state.users()), arrivals(), List.of());
   }
 
   private List<ReplicationView.Arrival> arrivals() throws IOException {
@@ -238,14 +238,13 @@ public record ReplicateEndpoints(
     try {
       // The command has checked the address, but the console has not.
       var _ = StoreAddress.endpoint("address", other.address().endpoint());
-      var started = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
+      var omitted = buckets.start(bucket.get(), other.target(bucket.get().name().value()));
       return Response.json(
           new ReplicationView(
               rows(bucket(request).orElseThrow(), ReplicationReports.read(index), verifications()),
               List.of(),
               List.of(),
-              started.omitted(),
-              started.differences()));
+              omitted));
     } catch (S3Exception refused) {
       return refused(bucket.get(), refused.message());
     } catch (IOException failed) {
@@ -266,7 +265,6 @@ public record ReplicateEndpoints(
     return Response.json(
         new ReplicationView(
             rows(bucket(request).orElseThrow(), ReplicationReports.read(index), verifications()),
-            List.of(),
             List.of(),
             List.of(),
             List.of()));

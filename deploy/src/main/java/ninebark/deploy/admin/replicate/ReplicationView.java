@@ -17,14 +17,9 @@ import ninebark.storagenode.units.Amounts;
  * @param users the replication of users and their rights, without names of buckets
  * @param arrivals the other sites whose changes are replicated to this site
  * @param omitted sentences about settings of a bucket that were not replicated
- * @param differences sentences about what differs between this store and a backup
  */
 record ReplicationView(
-    List<Row> buckets,
-    List<Row> users,
-    List<Arrival> arrivals,
-    List<String> omitted,
-    List<String> differences) {
+    List<Row> buckets, List<Row> users, List<Arrival> arrivals, List<String> omitted) {
   private static final int LATE_SECONDS = 10;
 
   /** Some times as long as a site needs to report again. */
@@ -35,7 +30,6 @@ record ReplicationView(
     users = List.copyOf(users);
     arrivals = List.copyOf(arrivals);
     omitted = List.copyOf(omitted);
-    differences = List.copyOf(differences);
   }
 
   /**
@@ -125,8 +119,7 @@ record ReplicationView(
         buckets.stream().filter(row -> row.target().isPresent()).toList(),
         users,
         arrivals,
-        omitted,
-        differences);
+        omitted);
   }
 
   String text() {

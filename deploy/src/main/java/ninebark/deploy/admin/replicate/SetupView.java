@@ -23,13 +23,9 @@ record SetupView(List<Source> buckets) {
    *
    * @param place as {@link ReplicationTarget#place}
    */
-  record Target(String arn, URI endpoint, String place, boolean isBackup) {
+  record Target(String arn, URI endpoint, String place) {
     static Target of(ReplicationTarget target) {
-      return new Target(
-          target.arn(),
-          target.endpoint(),
-          target.place(),
-          target.form() instanceof ReplicationTarget.Form.Backup);
+      return new Target(target.arn(), target.endpoint(), target.place());
     }
   }
 }

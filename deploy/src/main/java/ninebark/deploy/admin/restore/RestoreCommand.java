@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import ninebark.deploy.admin.backup.ArchiveOptions;
 import ninebark.deploy.admin.client.GatewayOptions;
 import ninebark.deploy.setup.text.PastMoment;
 import ninebark.deploy.setup.text.Terminal;
@@ -36,9 +37,7 @@ import picocli.CommandLine.Spec;
           + " stay, or get a delete marker with --delete. No bytes are copied, and every version"
           + " stays, so a later restore undoes this restore. The bucket must have had versioning then.",
       "",
-      "With --from, this restores the backup that 'ninebark replicate start' made in another store:"
-          + " all users and buckets, or one bucket. What exists here stays. If it stops, repeat"
-          + " it.",
+      "With --from, this restores a backup into the server on this machine: everything, a bucket or a prefix, at any kept moment. What exists here stays. If it stops, repeat it.",
       "",
       "Examples:",
       "  ninebark restore s3://photos/2026/ --at '10 min ago' --dry-run",
@@ -80,7 +79,13 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--yes", description = "Start without a question.")
   private boolean yes;
 
-  @Mixin private BackupOptions backup;
+  @Option(
+      names = "--overwrite",
+      description =
+          "With --from: replace the objects, settings and users that differ here. Without it, they are only named.")
+  private boolean overwrite;
+
+  @Mixin private ArchiveOptions backup;
   @Mixin private GatewayOptions gateway;
   @Spec private CommandSpec spec;
 
@@ -101,6 +106,9 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     if (backup.isPresent()) {
       return restoreBackup();
+    }
+    if (overwrite) {
+      throw invalid("--overwrite: expected --from with a backup");
     }
     if (time.isEmpty()) {
       throw invalid("expected --at with a moment, or --from with a backup");
@@ -158,19 +166,18 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private int restoreBackup() throws IOException, InterruptedException {
-    if (!time.isEmpty() || delete || dryRun) {
-      throw invalid("--at, --delete and --dry-run: found --from, which restores all versions");
+    if (delete || dryRun) {
+      throw invalid(
+          "--delete and --dry-run: found --from; 'ninebark archive list' shows what a backup has");
     }
-    if (!address.isEmpty() && !address.matches("s3://[^/]+/?")) {
-      throw invalid("expected s3://BUCKET with --from, found '" + address + "'");
+    var scope = ArchiveOptions.scope(address, time);
+    var loss =
+        "--overwrite destroys what differs from the backup; a restore without it names that.";
+    if (overwrite && !yes && !Terminal.confirms(loss + " Start?")) {
+      report(loss + " Nothing was changed: add --yes to start.");
+      return CommandLine.ExitCode.SOFTWARE;
     }
-    var bucket =
-        Optional.of(address)
-            .filter(text -> !text.isEmpty())
-            .map(text -> text.substring(SCHEME.length()).replace("/", ""));
-    try (var store = gateway.storeBesides(environment)) {
-      return backup.restore(store, gateway.data(), environment, bucket, this::report);
-    }
+    return backup.restore(gateway.localAdmin(), environment, scope, overwrite, this::report);
   }
 
   private CommandLine.ParameterException invalid(String problem) {

@@ -224,11 +224,12 @@ enum FindingText {
       "changes of {bucket photos} are not replicated to {arn:minio:replication::other-9000:photos}"
           + " since {5 min}: {connection refused}{}",
       "repair the connection or the target; all changes are replicated then"),
-  VERSIONS_NOT_REPLICATED(
-      Level.WARNING,
-      "{3 versions are} missing in a backup, with the status FAILED",
-      "see why: 'ninebark replicate missing'; remove the cause, then run 'ninebark replicate start'"
-          + " again"),
+  BACKUP_PROBLEM(
+      Level.WARNING, "the backup {is 2 h behind}", "'ninebark backup status' says what helps"),
+  BACKUP_CHECKED(
+      Level.OK,
+      "the backup is {20 s} behind, and passed its check {3 h} ago",
+      "nothing to do; 'ninebark backup list' shows what can be restored"),
   SITE_LACKS_VERSIONS(
       Level.WARNING,
       "replication {to other-9000}: {3 versions are} missing at the target; {last verified equal 2 h"

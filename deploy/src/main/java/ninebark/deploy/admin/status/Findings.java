@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.quota.QuotaUse;
@@ -83,6 +84,16 @@ final class Findings {
 
   private void report(FindingText text, Object... values) {
     found.add(text.with(values));
+  }
+
+  private void backup(BackupStatus backup) {
+    backup.problems().forEach(problem -> report(FindingText.BACKUP_PROBLEM, problem.what()));
+    if (backup.problems().isEmpty()) {
+      report(
+          FindingText.BACKUP_CHECKED,
+          Amounts.span(Duration.ofSeconds(backup.delaySeconds())),
+          Amounts.span(backup.checked().orElseThrow(), snapshot.at()));
+    }
   }
 
   private void index() {
@@ -294,11 +305,7 @@ final class Findings {
             .collect(Collectors.partitioningBy(each -> ChangeFeed.isReplication(each.consumer())));
     unsent(unsent.get(false), FindingText.NOTIFICATIONS_FAIL);
     unsent(unsent.get(true), FindingText.REPLICATION_FAILS);
-    if (trouble.unreplicatedCount() > 0) {
-      report(
-          FindingText.VERSIONS_NOT_REPLICATED,
-          Amounts.count(trouble.unreplicatedCount(), "version is", "versions are"));
-    }
+    trouble.backup().ifPresent(this::backup);
     trouble.sites().forEach(this::site);
     trouble.refused().stream()
         .findFirst()

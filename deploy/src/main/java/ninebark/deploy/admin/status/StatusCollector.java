@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -28,6 +27,7 @@ import ninebark.deploy.setup.config.ReplicaConfig;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
+import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.metadata.ClusterClock;
@@ -92,7 +92,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    * @param uncopiedAudit returns why the audit log cannot be copied, for each place where it fails
    * @param unsent returns the receivers of notifications and replicas that do not accept them
    * @param refused returns the access logs and inventories that their target buckets refuse
-   * @param unreplicated returns the number of versions that have failed for backups
+   * @param backup returns the state of the backup, if there is one
    * @param sites returns the state of the replication to and from second sites
    */
   public record Sources(
@@ -121,7 +121,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<String>> uncopiedAudit,
       Supplier<List<ChangeSender.Failure>> unsent,
       Supplier<List<String>> refused,
-      LongSupplier unreplicated,
+      Supplier<Optional<BackupStatus>> backup,
       Supplier<List<SiteStatus>> sites,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
@@ -427,7 +427,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.refused().get(),
         migrating,
         sources.partitions().get(),
-        sources.unreplicated().getAsLong(),
+        sources.backup().get(),
         sources.sites().get(),
         sources.failedCommands().newest(),
         sources.workers().statuses());

@@ -12,6 +12,7 @@ import java.util.UUID;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
+import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Query;
@@ -86,7 +87,7 @@ record StatusSnapshot(
    * @param refused access logs and inventories that their target buckets refuse
    * @param migrating buckets whose migration from another store is not finished
    * @param partitions those of the index; none in a single server
-   * @param unreplicatedCount versions that have failed for backups
+   * @param backup empty if the store has none
    * @param sites the replication to and from second sites
    * @param workers the background workers of this process, by name
    */
@@ -104,7 +105,7 @@ record StatusSnapshot(
       List<String> refused,
       List<String> migrating,
       List<PartitionList.Row> partitions,
-      long unreplicatedCount,
+      Optional<BackupStatus> backup,
       List<SiteStatus> sites,
       FailedCommandMonitor.Count failedCommands,
       SortedMap<String, Worker.Status> workers) {
@@ -123,7 +124,7 @@ record StatusSnapshot(
             List.of(),
             List.of(),
             List.of(),
-            0,
+            Optional.empty(),
             List.of(),
             FailedCommandMonitor.Count.NONE,
             Collections.emptySortedMap());

@@ -165,6 +165,11 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
     }
   }
 
+  /** Reads a {@linkplain #backUp copy}, whose file system may have no permissions. */
+  public static RootKeys readCopy(Path copy) throws IOException {
+    return new RootKeys(copy.toString(), parse(Files.readString(copy), copy.toString()), _ -> {});
+  }
+
   /** Returns true if the key was copied elsewhere, or comes from elsewhere. */
   public boolean hasBackup() throws IOException {
     return isInEnvironment()

@@ -99,7 +99,7 @@ class StatusEvaluationTest {
         all.refused,
         List.of(),
         all.partitions,
-        0,
+        Optional.empty(),
         List.of(),
         all.failedCommands,
         all.workers);

@@ -34,6 +34,23 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
         });
   }
 
+  /** Returns the kind of the identity with this name in the index. */
+  public static IamResource.Kind kindOf(String name) {
+    return IamResourceFormat.kindOf(name);
+  }
+
+  /** Returns the encryption keys among exported documents, by their names in the index. */
+  public static Map<String, KmsKey> keys(Map<String, String> documents) {
+    var keys = new HashMap<String, KmsKey>();
+    documents.forEach(
+        (name, text) -> {
+          if (decode(name, text) instanceof KmsKey key) {
+            keys.put(name, key);
+          }
+        });
+    return keys;
+  }
+
   private String open(String name, IamResource stored) {
     var copy = IamResourceFormat.decodeRow(name, IamResourceFormat.encode(stored));
     StoredSecrets.replace(copy, secrets::open);

@@ -3,6 +3,7 @@ package ninebark.gateway.access.identities;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.identities.Identities.Change;
@@ -24,13 +25,33 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
    * @return the number of identities and encryption keys whose secrets are encrypted again
    */
   public int rotate() throws IOException {
-    var created = RootKeys.Version.random();
+    add(RootKeys.Version.random());
+    return finish();
+  }
+
+  /** Returns those of these versions that this store lacks. */
+  public List<RootKeys.Version> missing(List<RootKeys.Version> versions) {
+    var known = secrets.rootKeys().versions().stream().map(SecretBox::fingerprint).toList();
+    return versions.stream().filter(each -> !known.contains(SecretBox.fingerprint(each))).toList();
+  }
+
+  /**
+   * Adds versions of another store's root key, so that its stored bytes can be read here. A
+   * rotation follows, so they encrypt no new data.
+   */
+  public void adopt(List<RootKeys.Version> versions) throws IOException {
+    for (var version : missing(versions)) {
+      add(version);
+    }
+    var _ = rotate();
+  }
+
+  private void add(RootKeys.Version version) throws IOException {
     var _ =
         identities.commit(
             base ->
                 new Change<>(
-                    created, row(base.rootKeys().withNew(secrets, created, clock.instant()))));
-    return finish();
+                    version, row(base.rootKeys().withNew(secrets, version, clock.instant()))));
   }
 
   /**

@@ -16,16 +16,10 @@ public final class ReplicaHeader {
   /** Marks the requests. */
   public static final Headers VALUE = Headers.builder().add(NAME, "true").build();
 
-  /**
-   * Marks those of a restored backup: they keep their ids and times too, but are replicated
-   * further.
-   */
-  public static final Headers RESTORED = Headers.builder().add(NAME, "restored").build();
-
   private ReplicaHeader() {}
 
   /** Returns true for the request of a store that has the change already. */
   public static boolean isFromSite(Headers request) {
-    return request.has(NAME) && !request.first(NAME).equals(RESTORED.first(NAME));
+    return request.has(NAME);
   }
 }

@@ -38,7 +38,7 @@ public final class ManifestWriter {
   private static final int BUCKETS_PAGE = 1_000;
   private static final int MAX_RUNS = 12;
 
-  /** An idle store writes manifests too, so that a restore can tell how recent the archive is. */
+  /** An idle store writes manifests too, so that a restore shows how recent the archive is. */
   private static final Duration IDLE_INTERVAL = Duration.ofHours(1);
 
   private final ArchiveSource source;

@@ -1,5 +1,5 @@
 /**
- * Backups in stores that speak S3 and need not be a Ninebark: how objects, settings and users are
- * kept there, and how they come back. Start at {@link ninebark.gateway.remote.backup.BackupFolder}.
+ * Backups: schedule, check, retention and restore of an archive. Start at {@link
+ * ninebark.gateway.remote.backup.Backup}.
  */
 package ninebark.gateway.remote.backup;

@@ -67,7 +67,7 @@ public final class S3Provider implements Provider {
     }
     var key = new ClientKey(access.accessKeyId(), access.secret(), Optional.empty());
     client = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, TIMEOUT);
-    writing = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, WRITE_TIMEOUT);
+    writing = client.withTimeout(WRITE_TIMEOUT);
   }
 
   private <T> T call(Call<T> request) throws IOException {
@@ -288,6 +288,5 @@ public final class S3Provider implements Provider {
   @Override
   public void close() {
     client.close();
-    writing.close();
   }
 }

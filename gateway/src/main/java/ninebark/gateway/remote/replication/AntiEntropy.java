@@ -17,7 +17,6 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import ninebark.gateway.events.feed.ChangeFeeds;
 import ninebark.gateway.events.feed.ChangeSender;
-import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
@@ -162,8 +161,7 @@ final class AntiEntropy implements Worker.Owner, AutoCloseable {
       if (names.stream().anyMatch(ChangeFeed::isReplication) && seen.add(id)) {
         // A deleted bucket has no targets.
         for (var target : targets.of(id)) {
-          if (names.contains(target.arn())
-              && target.form() instanceof ReplicationTarget.Form.Replica) {
+          if (names.contains(target.arn())) {
             byPlace
                 .computeIfAbsent(target.place(), _ -> new ArrayList<>())
                 .add(new BucketPair(feed.bucket(), target));

@@ -23,7 +23,6 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.s3.targets.ReplicationTarget;
-import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -178,7 +177,7 @@ public final class IdentityReplication implements Worker.Owner, AutoCloseable {
 
   /** Replicates to a target, if it is a second site that gets all buckets. */
   synchronized void add(ReplicationTarget target) throws IOException {
-    if (!target.takesAll() || !(target.form() instanceof Form.Replica)) {
+    if (!target.takesAll()) {
       return;
     }
     var known = copies.get(target.endpoint());

@@ -21,7 +21,6 @@ import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.StoredReplication;
 import ninebark.gateway.s3.targets.ReplicationTarget;
-import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -53,7 +52,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
    */
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /** The same with backups, or after a failure. */
+  /** The same after a failure. */
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(30);
 
   /**
@@ -66,7 +65,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
   private final ReplicationTargets targets;
   private final Replication replication;
   private final IdentityReplication identities;
-  private final BooleanSupplier isRootKeySaved;
+
   private final AntiEntropy antiEntropy;
   private final ReplicationReports reports;
   private final BackgroundLoop loop =
@@ -76,29 +75,21 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
   private BooleanSupplier isBackgroundLeader = () -> false;
 
   /**
-   * @param omitted sentences about settings of the bucket that were not replicated
-   * @param differences sentences about what differs between this store and a backup
-   */
-  public record Started(List<String> omitted, List<String> differences) {}
-
-  /**
    * @param replication sends the changes
    * @param identities are replicated with all buckets
-   * @param isRootKeySaved returns true if the root key, which encrypts backups, has a copy
    */
   public ReplicatedBuckets(
       Index index,
       ReplicationTargets targets,
       Replication replication,
       IdentityReplication identities,
-      BooleanSupplier isRootKeySaved,
       InstantSource clock,
       MeterRegistry meters) {
     this.index = index;
     this.targets = targets;
     this.replication = replication;
     this.identities = identities;
-    this.isRootKeySaved = isRootKeySaved;
+
     this.antiEntropy = new AntiEntropy(index, targets, replication, identities, clock, meters);
     this.reports = new ReplicationReports(index, identities, antiEntropy, targets);
   }
@@ -122,17 +113,6 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       return ReplicationReports.read(index).failures();
     } catch (IOException offline) {
       return List.of();
-    }
-  }
-
-  /** Returns the number of versions that have failed for backups; 0 if the index is offline. */
-  public long failedVersionCount() {
-    try {
-      var failed = new HashMap<>(ReplicationReports.read(index).refused());
-      Verification.all(index).forEach(bucket -> failed.remove(bucket.id()));
-      return failed.values().stream().mapToLong(count -> count).sum();
-    } catch (IOException offline) {
-      return 0;
     }
   }
 
@@ -190,8 +170,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       var rule = Optional.ofNullable(active.get(target.arn()));
       if (rule.isPresent()) {
         // The rules of S3's clients replicate only objects.
-        if (target.form() instanceof Form.Backup
-            || rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()) {
+        if (rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()) {
           isSoon &= replication.copySettings(bucket, target);
         }
         if (target.takesAll()) {
@@ -236,35 +215,28 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     return bucket.isReplicated() ? targets.of(bucket.id()) : List.of();
   }
 
-  /** Replicates a bucket, with what it contains already. */
-  public Started start(Bucket bucket, ReplicationTarget target) throws IOException {
+  /**
+   * Replicates a bucket, with what it contains already. Returns sentences about omitted settings.
+   */
+  public List<String> start(Bucket bucket, ReplicationTarget target) throws IOException {
     return start(bucket, target, true);
   }
 
   /**
    * @param isRequested true if an operator sees which settings stay different
    */
-  private Started start(Bucket bucket, ReplicationTarget target, boolean isRequested)
+  private List<String> start(Bucket bucket, ReplicationTarget target, boolean isRequested)
       throws IOException {
     var others = rules(bucket, rule -> !rule.equals(target.arn()));
     for (var other : targets.of(bucket.id())) {
-      if (others.stream().anyMatch(rule -> rule.target().equals(other.arn()))
-          && other.form().getClass().equals(target.form().getClass())) {
+      if (others.stream().anyMatch(rule -> rule.target().equals(other.arn()))) {
         throw new IOException(
             "it is replicated to %s already; if that has moved, end it with 'ninebark replicate stop --buckets %s --to %s'"
                 .formatted(
                     ReplicationTarget.address(other.arn()), bucket.name(), other.endpoint()));
       }
     }
-    var started =
-        switch (target.form()) {
-          case Form.Replica() ->
-              new Started(replication.createBucket(bucket, target, isRequested), List.of());
-          case Form.Backup form -> {
-            requireKey(form);
-            yield new Started(List.of(), replication.prepareBackup(target, form));
-          }
-        };
+    var omitted = replication.createBucket(bucket, target, isRequested);
     targets.add(bucket, target);
     if (bucket.versioning() != Versioning.ENABLED) {
       change(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
@@ -272,7 +244,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     others.add(new Rule(rule(target), target.arn()));
     set(bucket, others, Set.of(target.arn()));
     identities.add(target);
-    return started;
+    return omitted;
   }
 
   /**
@@ -293,14 +265,6 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
         identities.remove(target.endpoint());
         SettingsReplication.forget(index, bucket, target);
       }
-    }
-  }
-
-  private void requireKey(Form.Backup form) throws IOException {
-    if (form.isEncrypted() && !isRootKeySaved.getAsBoolean()) {
-      throw new IOException(
-          "after the loss of this store, its backup could not be read without the root key: first"
-              + " run 'ninebark keys backup FILE', and keep that file elsewhere");
     }
   }
 
@@ -350,26 +314,20 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     change(new Command.SetReplication(bucket.id(), stored.text(), all, complete));
   }
 
-  /**
-   * Returns a rule that replicates everything, except what lifecycle rules do. A backup keeps
-   * versions that are deleted here for good, because that may be a mistake.
-   */
+  /** Returns a rule that replicates everything, except what lifecycle rules do. */
   private static XmlElement rule(ReplicationTarget target) {
-    boolean isReplica = target.form() instanceof Form.Replica;
+
     return XmlReader.read(
         """
         <Rule><ID>%s</ID><Status>Enabled</Status><Priority>1</Priority>\
         <DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>\
-        <DeleteReplication><Status>%s</Status></DeleteReplication>\
+        <DeleteReplication><Status>Enabled</Status></DeleteReplication>\
         <ExistingObjectReplication><Status>Enabled</Status></ExistingObjectReplication>\
         <SourceSelectionCriteria><ReplicaModifications><Status>Enabled</Status>\
         </ReplicaModifications></SourceSelectionCriteria>\
         <Filter><Prefix></Prefix></Filter><Destination><Bucket>%s</Bucket></Destination></Rule>\
         """
-            .formatted(
-                isReplica ? REPLICA_RULE : "ninebark-backup",
-                isReplica ? "Enabled" : "Disabled",
-                target.arn())
+            .formatted(REPLICA_RULE, target.arn())
             .getBytes(StandardCharsets.UTF_8));
   }
 

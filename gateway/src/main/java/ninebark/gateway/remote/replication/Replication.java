@@ -12,6 +12,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -25,19 +26,14 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.gateway.protocol.document.ReplicationDocument.Rule;
 import ninebark.gateway.protocol.request.ReplicaHeader;
-import ninebark.gateway.remote.backup.BackupFolder;
-import ninebark.gateway.remote.backup.BucketBackup;
-import ninebark.gateway.remote.backup.SettingsBackup;
 import ninebark.gateway.remote.copy.BucketCopier;
 import ninebark.gateway.remote.copy.BucketSetting;
 import ninebark.gateway.remote.copy.Throttle;
 import ninebark.gateway.s3.backend.StoredBytes;
-import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.gateway.s3.targets.ComparisonFormat;
 import ninebark.gateway.s3.targets.RefusedCount;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
-import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.s3.targets.VersionStatuses;
 import ninebark.gateway.services.admin.AdminJson;
@@ -48,7 +44,6 @@ import ninebark.metadata.Change;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.Index;
-import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.background.ClientTraffic;
@@ -98,7 +93,7 @@ public final class Replication implements Consumers {
 
   private final Index index;
   private final ReplicationTargets targets;
-  private final S3Client sourceClient;
+  private final UUID store;
 
   /** By place and access key, because each has a thread and sockets. */
   private final Map<List<String>, Connection> connections = new ConcurrentHashMap<>();
@@ -112,20 +107,16 @@ public final class Replication implements Consumers {
   /** By the ids of the pairs. Each is held during a step of a comparison. */
   private final Map<String, ReentrantLock> turns = new ConcurrentHashMap<>();
 
-  private final SettingsBackup settings;
   private final SettingsReplication settingsReplication;
   private final StoredBytes stored;
   private final CatchUp catchUp;
 
-  /** A client of a second site, or of the bucket with a backup. */
+  /** A client of a second site. */
   private static final class Connection implements AutoCloseable {
     final S3Client client;
 
     /** Notices sooner that the site does not respond. */
     final S3Client comparing;
-
-    /** True if the bucket of a backup has versioning, which may change. */
-    volatile boolean hasVersions;
 
     /** One for each millisecond of distance, which allows a thousand transfers a second. */
     volatile int parallelCount = MIN_PARALLEL;
@@ -154,53 +145,38 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * @param sourceClient reads the objects of backups
-   * @param settings writes users and settings to backups
-   * @param stored reads the objects for second sites; its cipher encrypts backups
+   * @param store id of this store
+   * @param stored reads the objects
    * @param traffic counts all requests to this process
    */
   public Replication(
       Index index,
       ReplicationTargets targets,
-      S3Client sourceClient,
-      SettingsBackup settings,
+      UUID store,
       StoredBytes stored,
       ClientTraffic traffic) {
     this.catchUp =
         new CatchUp(
-            () -> traffic.requestCount() - sourceClient.responseCount(),
+            () -> traffic.requestCount(),
             InstantSource.system(),
             System::nanoTime,
             Runtime.getRuntime().availableProcessors());
     this.index = index;
     this.targets = targets;
-    this.sourceClient = sourceClient;
-    this.settings = settings;
+    this.store = store;
     this.settingsReplication = new SettingsReplication(index);
     this.stored = stored;
   }
 
   /**
-   * Replicates changed settings of a bucket, to a backup also changed users.
+   * Replicates changed settings of a bucket.
    *
-   * @return false if the next time should not follow soon: the target does not respond, or costs
-   *     money for each request
+   * @return false if the next time should not follow soon: the target does not respond
    */
   boolean copySettings(Bucket bucket, ReplicationTarget target) throws InterruptedException {
     try {
-      switch (target.form()) {
-        case Form.Replica() -> {
-          settingsReplication.copy(
-              bucket, target, connect(target).client.actingFor(bucket.owner()));
-          return true;
-        }
-        case Form.Backup form -> {
-          var connection = connect(target);
-          connection.hasVersions = hasVersions(connection.client, target.bucket());
-          settings.update(folder(connection, target, form), bucket, form);
-          return false;
-        }
-      }
+      settingsReplication.copy(bucket, target, connect(target).client.actingFor(bucket.owner()));
+      return true;
     } catch (IOException unreachable) {
       LOG.warn(
           "replication of bucket {} to {}: its settings could not be sent, and will be: {}",
@@ -247,7 +223,7 @@ public final class Replication implements Consumers {
   void report(ReplicationTarget target, Optional<Arrival.State> state) throws InterruptedException {
     var body = state.map(AdminJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
     try (var client = client(target, 1, REPORT_TIMEOUT)) {
-      var _ = client.send("PUT", MinioApi.ARRIVAL + settings.store(), Headers.EMPTY, body);
+      var _ = client.send("PUT", MinioApi.ARRIVAL + store, Headers.EMPTY, body);
     } catch (IOException unreachable) {
       // The status shows that replication fails. Without the right to report, the others still
       // work.
@@ -373,11 +349,6 @@ public final class Replication implements Consumers {
         resync);
   }
 
-  private BackupFolder folder(Connection connection, ReplicationTarget target, Form.Backup form) {
-    return new BackupFolder(
-        connection.client, target.bucket(), form.folder(), Optional.of(stored.cipher()));
-  }
-
   private static boolean hasVersions(S3Client store, String bucket)
       throws IOException, InterruptedException {
     return BucketSetting.VERSIONING
@@ -391,11 +362,7 @@ public final class Replication implements Consumers {
     if (connection == null) {
       connection = new Connection(target);
       try {
-        if (target.form() instanceof Form.Backup) {
-          connection.hasVersions = hasVersions(connection.client, target.bucket());
-        } else {
-          connection.measure();
-        }
+        connection.measure();
       } catch (IOException | InterruptedException failed) {
         connection.close();
         throw failed;
@@ -439,44 +406,13 @@ public final class Replication implements Consumers {
             .orElseThrow(() -> new IOException("the bucket has no such target any more"));
     var document = ReplicationDocument.KIND.parser().apply(rules.get());
     try {
-      var connection = connect(target);
-      var owner = sourceClient.actingFor(bucket.owner());
-      var buffers = memory.computeIfAbsent(target.place(), _ -> new FairSemaphore(MEMORY_KIB));
-      var consumer =
-          switch (target.form()) {
-            case Form.Replica() -> {
-              var pair = new BucketPair(bucket, target);
-              var count = targets.progress().of(bucket.id(), name);
-              yield replica(pair, document, count, gaps -> resync(pair, gaps, steps));
-            }
-            case Form.Backup form ->
-                new BucketBackup(
-                    index,
-                    bucket,
-                    target,
-                    document,
-                    this::encryptionOf,
-                    owner,
-                    folder(connection, target, form),
-                    form,
-                    connection.hasVersions,
-                    targets.progress().of(bucket.id(), name),
-                    buffers,
-                    throttle(target),
-                    steps);
-          };
+      var pair = new BucketPair(bucket, target);
+      var count = targets.progress().of(bucket.id(), name);
+      var consumer = replica(pair, document, count, gaps -> resync(pair, gaps, steps));
       return catchUp.throttle(new CatchUp.Recipient(bucket.id(), name), consumer);
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
     }
-  }
-
-  /** Returns the headers that give a backup the KMS key of an object; none if it has none. */
-  private Headers encryptionOf(ObjectInfo object) {
-    return ObjectEncryption.kmsKey(object.headers())
-        .map(targets::kmsKeyName)
-        .map(ObjectEncryption::withKmsKey)
-        .orElse(Headers.EMPTY);
   }
 
   private static IOException interrupted(InterruptedException stopping) {
@@ -501,30 +437,23 @@ public final class Replication implements Consumers {
   }
 
   /**
-   * Tests a target, and begins the backup in one that is no Ninebark.
+   * Tests a target.
    *
    * @throws IOException if objects cannot be replicated to it; the message says why
    */
-  public ReplicationTarget test(Bucket bucket, ReplicationTarget target) throws IOException {
+  public void test(Bucket bucket, ReplicationTarget target) throws IOException {
     try (var connection = new Connection(target)) {
-      var client =
-          target.form() instanceof Form.Replica
-              ? connection.client.actingFor(bucket.owner())
-              : connection.client;
+      var client = connection.client.actingFor(bucket.owner());
       var path = "/" + target.bucket();
       // Unlike HEAD, it has a response that says why it fails.
       var versioning = client.document(path + "?versioning=");
-      if (target.form() instanceof Form.Replica && isNinebark(client, path)) {
-        if (!versioning.optional("Status").orElse("").equals("Enabled")) {
-          throw new IOException("the bucket there needs versioning");
-        }
-        requireRight(client, path);
-        return target;
+      if (!isNinebark(client, path)) {
+        throw noNinebark(target);
       }
-      var form =
-          target.form() instanceof Form.Backup backup ? backup : new Form.Backup("", "", false);
-      settings.start(folder(connection, target, form), bucket, form);
-      return target.as(form);
+      if (!versioning.optional("Status").orElse("").equals("Enabled")) {
+        throw new IOException("the bucket there needs versioning");
+      }
+      requireRight(client, path);
     } catch (InterruptedException stopping) {
       throw interrupted(stopping);
     }
@@ -538,43 +467,10 @@ public final class Replication implements Consumers {
         .isPresent();
   }
 
-  /**
-   * Creates the bucket of a backup with versioning, unless the target has it.
-   *
-   * @return sentences about the differences between the backup and this store
-   */
-  List<String> prepareBackup(ReplicationTarget target, Form.Backup form) throws IOException {
-    var path = "/" + target.bucket();
-    try (var client = client(target)) {
-      boolean hasVersions;
-      try {
-        var _ = client.document(path + "?versioning=");
-        hasVersions = hasVersions(client, target.bucket());
-      } catch (S3Client.RequestRefusedException missing) {
-        if (missing.status() != NOT_FOUND) {
-          throw missing;
-        }
-        var _ = client.send("PUT", path, Headers.EMPTY, BodyHandlers.discarding());
-        BucketCopier.enableVersioning(client, target.bucket());
-        hasVersions = true;
-      }
-      return List.of(
-          "Versions get new ids and times there. 'ninebark restore --from' brings back the original"
-              + " ones.",
-          hasVersions
-              ? "Versions that are deleted here for good stay there, until a lifecycle rule of %s"
-                      .formatted(target.bucket())
-                  + " deletes them."
-              : "%s has no versioning, so it has only the newest version of each object. To keep"
-                      .formatted(target.bucket())
-                  + " older and deleted ones, turn it on.",
-          form.isEncrypted()
-              ? "Contents are encrypted with this store's root key. Names, metadata and tags are"
-                  + " not."
-              : "Contents are not encrypted: add --encrypt if the other store must not read them.");
-    } catch (InterruptedException stopping) {
-      throw interrupted(stopping);
-    }
+  private static IOException noNinebark(ReplicationTarget target) {
+    return new IOException(
+        "%s is no Ninebark, so it takes only backups: ninebark backup start --to %s/BUCKET"
+            .formatted(target.endpoint().getAuthority(), target.endpoint()));
   }
 
   /**
@@ -606,9 +502,7 @@ public final class Replication implements Consumers {
         if (isNew) {
           var _ = client.send("DELETE", path, Headers.EMPTY, BodyHandlers.discarding());
         }
-        throw new IOException(
-            "%s is no Ninebark, so it takes only backups: add a bucket for all of them, such as --to %s/backup"
-                .formatted(target.endpoint().getAuthority(), target.endpoint()));
+        throw noNinebark(target);
       }
       if (!hasVersions(client, target.bucket())) {
         BucketCopier.enableVersioning(client, target.bucket());
@@ -667,6 +561,5 @@ public final class Replication implements Consumers {
   @Override
   public void close() {
     connections.values().forEach(Connection::close);
-    sourceClient.close();
   }
 }

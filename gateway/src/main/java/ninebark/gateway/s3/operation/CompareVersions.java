@@ -28,7 +28,6 @@ record CompareVersions(Backend backend) implements Operation {
     var rules = backend.documents().find(request.bucket(), ReplicationDocument.KIND);
     var sites =
         backend.replicationTargets().of(request.bucket().id()).stream()
-            .filter(each -> each.form() instanceof ReplicationTarget.Form.Replica)
             .map(ReplicationTarget::arn)
             .collect(Collectors.toSet());
     var target = new TargetComparison(backend.index(), request.bucket(), rules, sites);

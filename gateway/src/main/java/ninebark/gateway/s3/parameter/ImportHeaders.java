@@ -18,9 +18,9 @@ import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 
 /**
- * The headers of requests that copy versions from another store: by a migration, or by the restore
- * of a backup, whose right to do so is checked before. They carry what clients of S3 cannot choose:
- * version id, time and ETag.
+ * The headers of requests that copy versions from another store: by a migration, or by replication,
+ * whose right to do so is checked before. They carry what clients of S3 cannot choose: version id,
+ * time and ETag.
  *
  * @param etag the ETag of the object; empty to compute it from the body
  */

@@ -16,23 +16,7 @@ public record ReplicationTarget(
     String accessKeyId,
     String secret,
     Bandwidth bandwidth,
-    Form form,
     boolean takesAll) {
-  /** The form of the copies. */
-  public sealed interface Form {
-    /** Versions with the same ids and times, which only another Ninebark can keep. */
-    record Replica() implements Form {}
-
-    /**
-     * A backup: ordinary objects, which any store can keep.
-     *
-     * @param folder beginning of the keys of all buckets of this store; empty or with a slash at
-     *     the end
-     * @param prefix beginning of the keys of this bucket; begins with the folder
-     * @param isEncrypted true if only the root key of this store can decrypt the objects
-     */
-    record Backup(String folder, String prefix, boolean isEncrypted) implements Form {}
-  }
 
   /** Returns the name by which replication rules refer to the target. */
   public String arn() {
@@ -46,31 +30,14 @@ public record ReplicationTarget(
         + bucket;
   }
 
-  /** Returns the target with another form. */
-  public ReplicationTarget as(Form other) {
-    return new ReplicationTarget(endpoint, bucket, accessKeyId, secret, bandwidth, other, takesAll);
-  }
-
-  /**
-   * Returns the place of all buckets that are replicated together: the address of a second site, or
-   * the folder of a backup.
-   */
+  /** Returns the place of all buckets that are replicated together: the address of their site. */
   public String place() {
-    return switch (form) {
-      case Form.Replica() -> endpoint.toString();
-      case Form.Backup(var folder, _, _) -> endpoint + "/" + bucket + "/" + folder;
-    };
+    return endpoint.toString();
   }
 
   /** Returns the target of another bucket in the same place. */
   public ReplicationTarget of(String otherBucket) {
-    return switch (form) {
-      case Form.Replica() ->
-          new ReplicationTarget(
-              endpoint, otherBucket, accessKeyId, secret, bandwidth, form, takesAll);
-      case Form.Backup(var folder, _, var isEncrypted) ->
-          as(new Form.Backup(folder, folder + otherBucket + "/", isEncrypted));
-    };
+    return new ReplicationTarget(endpoint, otherBucket, accessKeyId, secret, bandwidth, takesAll);
   }
 
   /** Returns the host, port and bucket that an ARN names. */

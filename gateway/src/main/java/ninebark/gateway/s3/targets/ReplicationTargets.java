@@ -10,11 +10,9 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.http.error.S3Error;
-import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.http.xml.XmlReader;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.ReplicationDocument;
-import ninebark.gateway.s3.targets.ReplicationTarget.Form;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
@@ -31,23 +29,23 @@ import ninebark.storagenode.failure.Failures;
 public final class ReplicationTargets {
   private static final DocumentName DOCUMENT = DocumentName.of("ninebark-replication-targets");
   private static final String ROOT = "Targets";
-  private static final String BACKUP = "Backup";
+
   private static final int BUCKETS_PAGE = 100;
 
   private final Index index;
   private final SecretBox secrets;
   private final UnaryOperator<String> kmsKeyNames;
-  private volatile Test test = (_, target) -> target;
+  private volatile Test test = (_, _) -> {};
   private volatile ReplicationProgress progress = new ReplicationProgress(Instant.EPOCH, List::of);
 
   /** Tests a target before it is added. */
   public interface Test {
     /**
-     * Returns the target with the form of copies that it can keep.
+     * Sends requests to the target that change nothing.
      *
      * @throws IOException if objects cannot be replicated to it; the message says why
      */
-    ReplicationTarget require(Bucket bucket, ReplicationTarget target) throws IOException;
+    void require(Bucket bucket, ReplicationTarget target) throws IOException;
   }
 
   /**
@@ -100,20 +98,10 @@ public final class ReplicationTargets {
                     Long.parseLong(element.required("BytesPerSecond")),
                     Integer.parseInt(element.required("FromHour")),
                     Integer.parseInt(element.required("ToHour"))),
-                element.child(BACKUP).isPresent()
-                    ? backup(element.child(BACKUP).get())
-                    : new Form.Replica(),
                 element.required("TakesAll").equals("true")));
       }
     }
     return targets;
-  }
-
-  private static Form backup(XmlElement element) {
-    return new Form.Backup(
-        element.optional("Folder").orElse(""),
-        element.optional("Prefix").orElse(""),
-        element.required("IsEncrypted").equals("true"));
   }
 
   /** Returns the target with this ARN, if the bucket has it. */
@@ -128,16 +116,16 @@ public final class ReplicationTargets {
    *     to it
    */
   public void add(Bucket bucket, ReplicationTarget target) throws IOException {
-    ReplicationTarget tested;
+
     try {
-      tested = test.require(bucket, target);
+      test.require(bucket, target);
     } catch (IOException useless) {
       throw S3Error.INVALID_REQUEST.because(
           "Objects cannot be copied to %s: %s".formatted(target.arn(), Failures.describe(useless)));
     }
     var targets = of(bucket.id());
     targets.removeIf(other -> other.arn().equals(target.arn()));
-    targets.add(tested);
+    targets.add(target);
     write(bucket.id(), targets);
   }
 
@@ -180,13 +168,7 @@ public final class ReplicationTargets {
           .text("FromHour", target.bandwidth().fromHour())
           .text("ToHour", target.bandwidth().toHour())
           .text("TakesAll", target.takesAll());
-      if (target.form() instanceof Form.Backup(var folder, var prefix, var isEncrypted)) {
-        xml.open(BACKUP)
-            .text("Folder", folder)
-            .text("Prefix", prefix)
-            .text("IsEncrypted", isEncrypted)
-            .close(BACKUP);
-      }
+
       xml.close("Target");
     }
     var text = new String(xml.close(ROOT).bytes(), StandardCharsets.UTF_8);

@@ -27,8 +27,9 @@ public record AdminEndpoint(boolean isPost, AdminAction action, Handler handler)
 
   /**
    * @param document the request body, or an empty string
+   * @param accessKeyId the key that has signed the request
    */
-  public record Request(QueryParameters query, String document) {
+  public record Request(QueryParameters query, String document, String accessKeyId) {
     public Optional<String> parameter(String name) {
       return query.first(name);
     }

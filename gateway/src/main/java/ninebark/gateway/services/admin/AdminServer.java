@@ -289,7 +289,9 @@ public final class AdminServer implements HttpService {
     }
     var document =
         PercentCoding.utf8(ByteBuffer.wrap(body)).orElseThrow(S3Error.INVALID_REQUEST::exception);
-    return endpoint.handler().handle(new AdminEndpoint.Request(query, document));
+    return endpoint
+        .handler()
+        .handle(new AdminEndpoint.Request(query, document, accepted.principal().accessKeyId()));
   }
 
   private static byte[] body(Exchange exchange) throws IOException {

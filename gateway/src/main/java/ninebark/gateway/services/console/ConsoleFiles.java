@@ -51,6 +51,7 @@ final class ConsoleFiles {
           "policy-text.js",
           "preact.js",
           "replication.js",
+          "backup.js",
           "slow-requests.js",
           "uploads.js",
           "users.js");

@@ -63,7 +63,6 @@ record ReplicationEndpoints(Index index, ReplicationTargets targets, ReplicatedS
             given.path("credentials").path("accessKey").asString(""),
             given.path("credentials").path("secretKey").asString(""),
             Bandwidth.always(given.path("bandwidthlimit").asLong(0)),
-            new ReplicationTarget.Form.Replica(),
             false);
     targets.add(call.bucket(index), target);
     return MinioCall.response(target.arn());

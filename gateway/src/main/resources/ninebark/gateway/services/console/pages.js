@@ -8,6 +8,7 @@ export const pages = [
   {id: 'buckets', name: 'Buckets', load: () => import('./buckets.js')},
   {id: 'lifecycle', name: 'Lifecycle', right: ['s3:ListAllMyBuckets'], load: () => import('./lifecycle.js')},
   {id: 'replication', name: 'Replication', right: ['ninebark:GetStatus'], load: () => import('./replication.js')},
+  {id: 'backup', name: 'Backup', right: ['ninebark:GetStatus'], load: () => import('./backup.js')},
   {id: 'access', name: 'Access', right: ['iam:ListUsers'], load: () => import('./access.js')},
   {id: 'cluster', name: 'Cluster', right: ['ninebark:GetStatus'], load: () => import('./cluster.js')},
 ];

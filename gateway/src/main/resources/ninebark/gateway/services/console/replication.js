@@ -24,7 +24,7 @@ async function read() {
   return {...state, buckets, rows};
 }
 
-/** Second sites and backups: how far they are behind, and what they lack. */
+/** Second sites: how far they are behind, and what they lack. */
 export default function Replication() {
   const [isStarting, setStarting] = useState(false);
   const state = useData(read, [], REFRESH_SECONDS);
@@ -48,8 +48,6 @@ export default function Replication() {
 }
 
 const BucketLink = ({name}) => html`<a class="name" href=${link('buckets', [name])}>${name}</a>`;
-
-const kindOf = to => (to.isBackup ? 'Backup' : 'Second site');
 
 function stateOf(row) {
   if (row.failure) return ['critical', `fails: ${row.failure}`];
@@ -98,12 +96,12 @@ function MissingList({bucket, target, onClose}) {
   <//>`;
 }
 
-/** A second site or a backup, with the buckets that go there. */
+/** A second site, with the buckets that go there. */
 function Target({rows, users, mayStop, onChange}) {
   const [isAsked, setAsked] = useState(false);
   const [{to}] = rows;
   // The ARN of a store is that of its buckets without their names.
-  const own = users.filter(row => !to.isBackup && to.arn.startsWith(`${row.target}:`)).map(row => ({...row, key: ''}));
+  const own = users.filter(row => to.arn.startsWith(`${row.target}:`)).map(row => ({...row, key: ''}));
   const stop = async () => {
     try {
       for (const {bucket} of rows) await command('/replication/stop', {bucket, endpoint: to.endpoint});
@@ -113,7 +111,7 @@ function Target({rows, users, mayStop, onChange}) {
       onChange();
     }
   };
-  return html`<section class="panel"><div class="head"><h2>${kindOf(to)} <span class="quiet">${to.place}</span></h2>
+  return html`<section class="panel"><div class="head"><h2>Second site <span class="quiet">${to.place}</span></h2>
       ${mayStop && to.endpoint && html`<button onClick=${() => setAsked(true)}>Stop</button>`}</div>
     <${Table} states caption=${`Buckets at ${to.place}`} rows=${[...own, ...rows]} columns=${[
       {name: 'bucket', of: row => (row.bucket ? html`<${BucketLink} name=${row.bucket} />` : html`<span class="quiet">users and rights</span>`)},
@@ -129,8 +127,8 @@ function Target({rows, users, mayStop, onChange}) {
 export function BucketTargets({bucket}) {
   const rows = useData(async () => (await read()).rows.filter(row => row.bucket === bucket), [bucket], REFRESH_SECONDS);
   return html`<section class="panel"><div class="head"><h2>Replication</h2><a href=${link('replication')}>All targets</a></div>
-    <${Loaded} from=${rows}>${all => html`<${Table} states caption="Targets" rows=${all} empty="This bucket has no second site and no backup."
-      columns=${[{name: 'target', of: ({to}) => html`${kindOf(to)} <code>${to.place}</code>`}, ...PROGRESS]} />`}<//>
+    <${Loaded} from=${rows}>${all => html`<${Table} states caption="Targets" rows=${all} empty="This bucket has no second site."
+      columns=${[{name: 'target', of: ({to}) => html`Second site <code>${to.place}</code>`}, ...PROGRESS]} />`}<//>
   </section>`;
 }
 
@@ -183,7 +181,7 @@ function StartForm({buckets, onDone, onClose}) {
     if (!/^https?:\/\/[^/@?#\s]+$/.test(endpoint)) throw new Error('Expected an address such as https://second.example.org:9000, without a bucket or a key.');
     if (chosen.length === 0) throw new Error('Choose at least one bucket.');
     const target = JSON.stringify({
-      address: {endpoint, bucket: '', folder: ''}, accessKeyId: accessKey.trim(), secret: secretKey, isEncrypted: false, takesAll,
+      address: {endpoint, bucket: '', folder: ''}, accessKeyId: accessKey.trim(), secret: secretKey, takesAll,
       bandwidth: {bytesPerSecond: Math.round(limit * 1e6), fromHour: 0, toHour: 0},
     });
     const results = [];

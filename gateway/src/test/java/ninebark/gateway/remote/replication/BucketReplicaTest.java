@@ -222,14 +222,8 @@ class BucketReplicaTest {
     server.start();
     var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     var target =
-        new ReplicationTarget(
-            endpoint,
-            "copy",
-            "KEY",
-            "secret",
-            Bandwidth.UNLIMITED,
-            new ReplicationTarget.Form.Replica(),
-            false);
+        new ReplicationTarget(endpoint, "copy", "KEY", "secret", Bandwidth.UNLIMITED, false);
+
     var rule =
         new Rule(
             "r", 1, true, "", List.of(), true, true, true, true, target.arn(), Optional.empty());

@@ -6,10 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import ninebark.gateway.client.ClientKey;
-import ninebark.gateway.client.S3Client;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AccountId;
@@ -38,19 +35,11 @@ class SharedClientTest {
         });
     server.start();
     var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    var own =
-        new S3Client(endpoint, new ClientKey("OWN", "secret", Optional.empty()), Optional.empty());
-    var site =
-        new ReplicationTarget(
-            endpoint,
-            "",
-            "KEY",
-            "secret",
-            Bandwidth.UNLIMITED,
-            new ReplicationTarget.Form.Replica(),
-            true);
+
+    var site = new ReplicationTarget(endpoint, "", "KEY", "secret", Bandwidth.UNLIMITED, true);
+
     // Copying settings to a second site needs none of the omitted parts.
-    try (var replication = new Replication(index, null, own, null, null, null)) {
+    try (var replication = new Replication(index, null, null, null, null)) {
       var _ = replication.copySettings(bucket("first"), site.of("first"));
       int forOneClient = measurements.get();
       var _ = replication.copySettings(bucket("second"), site.of("second"));

@@ -1,0 +1,115 @@
+package ninebark.deploy.admin.backup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.backup.ArchiveFiles;
+import ninebark.gateway.remote.provider.S3Provider;
+import ninebark.storagenode.DataCipher;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code ninebark archive}: reads a backup without a server. */
+@Command(
+    name = "archive",
+    description = "Read a backup without a server, with the saved root key.",
+    synopsisSubcommandLabel = "COMMAND")
+public final class ArchiveCommand extends CommandGroup {
+  private long problemCount;
+  private long objectCount;
+  private long extractedCount;
+  private final Map<String, String> environment;
+
+  public ArchiveCommand() {
+    this(System.getenv());
+  }
+
+  /**
+   * @param environment the variables that may contain an access key of the provider
+   */
+  public ArchiveCommand(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  /** The objects to read. */
+  static final class Choice {
+    @Parameters(
+        paramLabel = "s3://BUCKET[/PREFIX]",
+        arity = "0..1",
+        description = "Only these objects (default: all).")
+    private String objects = "";
+
+    @Option(
+        names = "--at",
+        paramLabel = "TIME",
+        description = "The moment, such as '2 d ago' (default: the newest).")
+    private String time = "";
+
+    @Mixin private ArchiveOptions archive;
+  }
+
+  @Command(name = "list", description = "List the objects that were current at a moment.")
+  int list(@Mixin Choice choice) throws IOException {
+    read(
+        choice,
+        (_, object) ->
+            print(
+                "%s %12d %s\n"
+                    .formatted(
+                        object.info().lastModified().truncatedTo(ChronoUnit.SECONDS),
+                        object.info().length(),
+                        printable(object.name()))));
+    return JobOutput.end(problemCount, this::report);
+  }
+
+  @Command(
+      name = "extract",
+      description =
+          "Write the objects that were current at a moment as files. No file is replaced.")
+  int extract(
+      @Option(
+              names = "--to",
+              required = true,
+              paramLabel = "DIR",
+              description = "Gets a folder for each bucket.")
+          Path folder,
+      @Mixin Choice choice)
+      throws IOException {
+    read(
+        choice,
+        (files, object) -> {
+          objectCount++;
+          extractedCount += files.extract(object, folder) ? 1 : 0;
+        });
+    print("%d of %d objects are in %s.\n".formatted(extractedCount, objectCount, folder));
+    return JobOutput.end(problemCount, this::report);
+  }
+
+  private void read(Choice choice, BiConsumer<ArchiveFiles, ArchiveFiles.CurrentObject> visitor)
+      throws IOException {
+    try (var provider = new S3Provider(choice.archive.access(environment))) {
+      var archive = new Archive(provider, new DataCipher(choice.archive.rootKey()));
+      var files =
+          new ArchiveFiles(
+              archive, ArchiveOptions.scope(choice.objects, choice.time), this::problem);
+      report("Reading the state of " + files.time() + ".");
+      files.forEach(object -> visitor.accept(files, object));
+    }
+  }
+
+  private void problem(String text) {
+    problemCount++;
+    report("problem: " + printable(text));
+  }
+
+  /** Keys are from clients, and must not control the terminal. */
+  private static String printable(String text) {
+    return text.replaceAll("\\p{Cc}", "?");
+  }
+}

@@ -1,0 +1,115 @@
+package ninebark.deploy.admin.backup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.deploy.setup.text.PastMoment;
+import ninebark.gateway.client.AwsKeys;
+import ninebark.gateway.remote.backup.RestoreRequest;
+import ninebark.gateway.remote.backup.RestoreScope;
+import ninebark.gateway.remote.provider.ProviderAccess;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.failure.Failures;
+import picocli.CommandLine.Option;
+
+/** The options that name an archive and its keys. */
+public final class ArchiveOptions {
+  static final Duration TIMEOUT = Duration.ofMinutes(10);
+  private static final Pattern OBJECTS = Pattern.compile("s3://([^/]+)/?(.*)", Pattern.DOTALL);
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      description = "Address of the backup, with /BUCKET or /BUCKET/FOLDER.")
+  private Optional<URI> from = Optional.empty();
+
+  @Option(
+      names = "--from-profile",
+      paramLabel = "NAME",
+      description =
+          "Profile of the AWS CLI with an access key of the provider (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default profile).")
+  private Optional<String> profile = Optional.empty();
+
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "The saved root key. A restore into the store that made the backup needs none.")
+  private Optional<Path> key = Optional.empty();
+
+  public boolean isPresent() {
+    return from.isPresent();
+  }
+
+  static ProviderAccess access(
+      URI url, Map<String, String> environment, Optional<String> profile, String option)
+      throws IOException {
+    var found = AwsKeys.require(environment, profile, "the provider", option);
+    if (found.sessionToken().isPresent()) {
+      throw new IOException("found a temporary access key, expected a permanent one");
+    }
+    return new ProviderAccess(url.toString(), found.accessKeyId(), found.secret());
+  }
+
+  ProviderAccess access(Map<String, String> environment) throws IOException {
+    return access(
+        from.orElseThrow(() -> new IOException("expected --from with the address of the backup")),
+        environment,
+        profile,
+        "--from-profile");
+  }
+
+  RootKeys rootKey() throws IOException {
+    return RootKey.readCopy(
+        key.orElseThrow(() -> new IOException("expected --key with the saved root key")));
+  }
+
+  /** Parses the choice of objects and moment; an empty text means all, and the newest. */
+  public static RestoreScope scope(String objects, String time) throws IOException {
+    Optional<Instant> moment;
+    try {
+      moment =
+          time.isEmpty() ? Optional.empty() : Optional.of(PastMoment.parse(time, Instant.now()));
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException("--at: " + Failures.describe(malformed), malformed);
+    }
+    var parsed = OBJECTS.matcher(objects);
+    if (parsed.matches()) {
+      return new RestoreScope(moment, Optional.of(parsed.group(1)), parsed.group(2));
+    }
+    if (!objects.isEmpty()) {
+      throw new IOException("found '" + objects + "', expected s3://BUCKET or s3://BUCKET/PREFIX");
+    }
+    return new RestoreScope(moment, Optional.empty(), "");
+  }
+
+  /** Lets a server restore the archive, and returns the exit code. */
+  public int restore(
+      AdminClient server,
+      Map<String, String> environment,
+      RestoreScope scope,
+      boolean overwrites,
+      Consumer<String> out)
+      throws IOException, InterruptedException {
+    var versions = key.isPresent() ? rootKey().versions() : List.<RootKeys.Version>of();
+    var request =
+        new RestoreRequest(
+            access(environment),
+            scope,
+            versions.stream().map(each -> HexFormat.of().formatHex(each.key())).toList(),
+            overwrites);
+    var _ =
+        server.sendSecrets(BackupEndpoints.RESTORE, Map.of(), AdminJson.write(request), TIMEOUT);
+    return JobOutput.follow(server, BackupEndpoints.RESTORE, out);
+  }
+}

@@ -1,0 +1,193 @@
+package ninebark.deploy.admin.backup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.admin.client.AdminOptions;
+import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.deploy.setup.text.Terminal;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.units.Amounts;
+import ninebark.storagenode.units.TimeSpan;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code ninebark backup}: backs up the whole store to a provider. */
+@Command(
+    name = "backup",
+    description = "Back up all objects, users and settings to any S3 store.",
+    synopsisSubcommandLabel = "COMMAND")
+public final class BackupCommand extends CommandGroup {
+  private static final Duration DEFAULT_KEEP = Duration.ofDays(30);
+  private static final Duration MIN_KEEP = Duration.ofHours(1);
+
+  private final Map<String, String> environment;
+
+  public BackupCommand() {
+    this(System.getenv());
+  }
+
+  /**
+   * @param environment the variables that may contain an access key of the provider
+   */
+  public BackupCommand(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  @Command(
+      name = "start",
+      description = {
+        "Back up everything, encrypted, and from then on each change.",
+        "",
+        "Run it on the server's machine. Repeat it to change the access key or the retention.",
+        "",
+        "Example:",
+        "  ninebark backup start --to https://s3.example.org/backup --to-profile backup",
+        ""
+      })
+  int start(
+      @Option(
+              names = "--to",
+              required = true,
+              paramLabel = "URL",
+              description = "Address of the provider, with /BUCKET or /BUCKET/FOLDER.")
+          URI to,
+      @Option(
+              names = "--to-profile",
+              paramLabel = "NAME",
+              description =
+                  "Profile of the AWS CLI with an access key of the provider (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default profile).")
+          Optional<String> profile,
+      @Option(
+              names = "--keep",
+              paramLabel = "TIME",
+              description =
+                  "How long each moment can be restored (default: as before, at first 30d).")
+          Optional<String> keepText,
+      @Option(names = "--wait", description = "Wait until the backup has all changes so far.")
+          boolean waits,
+      @Option(names = "--yes", description = "Shorten the retention without a question.")
+          boolean isConfirmed,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var before =
+        view(server.client()).backup().map(status -> Duration.ofSeconds(status.keepSeconds()));
+    var keep = keepText.map(this::parseKeep).or(() -> before).orElse(DEFAULT_KEEP);
+    if (!isConfirmed && keep.compareTo(before.orElse(keep)) < 0) {
+      var loss =
+          "This deletes the moments that are %s to %s old."
+              .formatted(Amounts.span(keep), Amounts.span(before.orElseThrow()));
+      if (!Terminal.confirms(loss + " Go on?")) {
+        report(loss + " Nothing was changed: add --yes.");
+        return ExitCode.SOFTWARE;
+      }
+    }
+    var body =
+        AdminJson.write(
+            new BackupEndpoints.Start(
+                ArchiveOptions.access(to, environment, profile, "--to-profile"), keep.toSeconds()));
+    int _ =
+        server.print(
+            admin ->
+                admin.sendSecrets(BackupEndpoints.START, Map.of(), body, ArchiveOptions.TIMEOUT),
+            BackupView.class,
+            started -> BackupView.plan(started.backup().orElseThrow()));
+    if (waits) {
+      await(server.client());
+    }
+    report(
+        waits
+            ? "It has all changes so far."
+            : "'ninebark backup status' shows when it is complete.");
+    return ExitCode.OK;
+  }
+
+  private Duration parseKeep(String text) {
+    try {
+      var keep = TimeSpan.parse(text);
+      if (keep.compareTo(MIN_KEEP) < 0) {
+        throw invalid("--keep: found '" + text + "', expected at least 1h, such as 30d");
+      }
+      return keep;
+    } catch (IllegalArgumentException malformed) {
+      throw invalid("--keep: " + Failures.describe(malformed));
+    }
+  }
+
+  private static BackupView view(AdminClient admin) throws IOException, InterruptedException {
+    return AdminJson.read(admin.query(BackupEndpoints.STATUS, Map.of()), BackupView.class);
+  }
+
+  private static void await(AdminClient admin) throws IOException, InterruptedException {
+    while (true) {
+      var status =
+          view(admin).backup().orElseThrow(() -> new IOException("the backup was stopped"));
+      if (status.failure().isPresent()) {
+        throw new IOException("the backup fails, and is retried: " + status.failure().get());
+      }
+      if (status.completeUntil().filter(status.requested()::isBefore).isPresent()) {
+        if (status.unreadableCount() > 0) {
+          throw new IOException(
+              "the backup lacks objects that this store cannot read; see 'ninebark backup check'");
+        }
+        return;
+      }
+      Thread.sleep(JobOutput.POLL_INTERVAL);
+    }
+  }
+
+  @Command(name = "stop", description = "Back up no more changes. What the provider has stays.")
+  int stop(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return server.print(
+        to -> to.command(BackupEndpoints.STOP, Map.of()),
+        BackupView.class,
+        _ ->
+            "The backup is stopped. What the provider has stays, but its locks are not extended.\n");
+  }
+
+  @Command(
+      name = "status",
+      description =
+          "Show how current the backup is, and its last check. Exits with 1 unless it is OK.")
+  int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    var view = view(server.client());
+    print(server.json() ? AdminJson.write(view) : view.text());
+    return view.isOk() ? ExitCode.OK : ExitCode.SOFTWARE;
+  }
+
+  @Command(name = "list", description = "Show the moments that can be restored, by day.")
+  int list(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return server.print(
+        to -> to.query(BackupEndpoints.LIST, Map.of(), ArchiveOptions.TIMEOUT),
+        MomentsView.class,
+        MomentsView::text);
+  }
+
+  @Command(
+      name = "check",
+      description =
+          "Verify the backup and prune what has expired, as the store does daily. Exits with 1 if there is a problem.")
+  int check(
+      @Option(names = "--all", description = "Read all bytes, instead of a thirtieth.")
+          boolean readsAll,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var admin = server.client();
+    var _ =
+        admin.command(
+            BackupEndpoints.CHECK, readsAll ? Map.of(BackupEndpoints.ALL, "true") : Map.of());
+    int exitCode =
+        JobOutput.follow(
+            admin, BackupEndpoints.CHECK, server.json() ? _ -> {} : line -> print(line + "\n"));
+    if (server.json()) {
+      print(admin.query(BackupEndpoints.CHECK + BackupEndpoints.PROGRESS, Map.of()));
+    }
+    return exitCode;
+  }
+}

@@ -1,0 +1,120 @@
+package ninebark.deploy.admin.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import ninebark.gateway.remote.backup.Backup;
+import ninebark.gateway.remote.backup.Job;
+import ninebark.gateway.remote.backup.RestoreRequest;
+import ninebark.gateway.remote.backup.Restores;
+import ninebark.gateway.remote.provider.ProviderAccess;
+import ninebark.gateway.services.admin.AdminAction;
+import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.admin.AdminEndpoint.Request;
+import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.failure.Failures;
+import tools.jackson.core.JacksonException;
+
+/**
+ * The admin endpoints about backups. Threads: safe.
+ *
+ * @param localKeyId the access key in the data folder. Only it may start, stop or restore a backup:
+ *     a stolen root access key must not shorten the retention, or add a root key
+ */
+public record BackupEndpoints(Backup backup, Restores restores, String localKeyId) {
+  static final String STATUS = "/backup";
+  static final String START = "/backup/start";
+  static final String STOP = "/backup/stop";
+  static final String LIST = "/backup/list";
+  static final String CHECK = "/backup/check";
+  static final String RESTORE = "/backup/restore";
+
+  /** Follows the path of a command that goes on in the server. */
+  static final String PROGRESS = "/progress";
+
+  static final String LINE = "line";
+  static final String ALL = "all";
+
+  record Start(ProviderAccess to, long keepSeconds) {}
+
+  public Map<String, AdminEndpoint> endpoints() {
+    return Map.of(
+        STATUS,
+        AdminEndpoint.get(AdminAction.GET_STATUS, _ -> status()),
+        LIST,
+        AdminEndpoint.get(
+            AdminAction.GET_STATUS, refusing(_ -> Response.json(new MomentsView(backup.days())))),
+        START,
+        local(this::start),
+        STOP,
+        local(_ -> stop()),
+        RESTORE,
+        local(this::restore),
+        CHECK,
+        AdminEndpoint.post(AdminAction.MANAGE_BACKGROUND_WORK, refusing(this::check)),
+        CHECK + PROGRESS,
+        progress(backup.requestedCheck()),
+        RESTORE + PROGRESS,
+        progress(restores.job()));
+  }
+
+  private AdminEndpoint local(AdminEndpoint.Handler handler) {
+    return AdminEndpoint.post(
+        AdminAction.MANAGE_KEYS,
+        refusing(
+            request ->
+                request.accessKeyId().equals(localKeyId)
+                    ? handler.handle(request)
+                    : Response.error(
+                        403,
+                        "no access key may do this: run the command on the server's machine, as a user who can read its data folder")));
+  }
+
+  private static AdminEndpoint.Handler refusing(AdminEndpoint.Handler handler) {
+    return request -> {
+      try {
+        return handler.handle(request);
+      } catch (JacksonException invalid) {
+        // The cause may quote a secret.
+        return Response.error(400, "the request body is not valid");
+      } catch (IOException refused) {
+        return Response.error(409, Failures.describe(refused));
+      }
+    };
+  }
+
+  private static AdminEndpoint progress(Job job) {
+    return AdminEndpoint.get(
+        AdminAction.INSPECT_OBJECTS,
+        request ->
+            job.page(request.number(LINE, 0, Integer.MAX_VALUE, 0))
+                .map(Response::json)
+                .orElse(Response.error(409, "the server was restarted: repeat the command")));
+  }
+
+  private Response status() throws IOException {
+    return Response.json(new BackupView(backup.status()));
+  }
+
+  private Response start(Request request) throws IOException {
+    var start = AdminJson.read(request.document(), Start.class);
+    backup.enable(start.to, Duration.ofSeconds(start.keepSeconds));
+    return status();
+  }
+
+  private Response stop() throws IOException {
+    backup.disable();
+    return status();
+  }
+
+  private Response check(Request request) throws IOException {
+    backup.startCheck(request.parameter(ALL).isPresent());
+    return status();
+  }
+
+  private Response restore(Request request) throws IOException {
+    restores.start(AdminJson.read(request.document(), RestoreRequest.class));
+    return status();
+  }
+}

@@ -1,0 +1,58 @@
+package ninebark.deploy.admin.backup;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import ninebark.gateway.remote.backup.BackupStatus;
+import ninebark.storagenode.units.Amounts;
+
+/** The state of the backup, as {@code GET /backup} returns it. */
+record BackupView(Optional<BackupStatus> backup) {
+  boolean isOk() {
+    return backup.filter(status -> status.problems().isEmpty()).isPresent();
+  }
+
+  String text() {
+    if (backup.isEmpty()) {
+      return "This store has no backup. To make one: ninebark backup start --to URL\n";
+    }
+    var status = backup.get();
+    var text = new StringBuilder(isOk() ? "OK: the backup is current and checked.\n" : "");
+    status
+        .problems()
+        .forEach(
+            problem ->
+                text.append(
+                    "WARNING: the backup %s\n  -> %s\n"
+                        .formatted(problem.what(), problem.remedy())));
+    text.append(plan(status));
+    status
+        .completeUntil()
+        .ifPresent(
+            time ->
+                text.append(
+                    "It has all changes until %s.\n"
+                        .formatted(time.truncatedTo(ChronoUnit.SECONDS))));
+    status
+        .checked()
+        .ifPresent(
+            time ->
+                text.append(
+                    "Last check without a problem: %s. %s, %s at the provider.\n"
+                        .formatted(
+                            time.truncatedTo(ChronoUnit.SECONDS),
+                            Amounts.count(status.versionCount(), "version"),
+                            Amounts.bytes(status.storedBytes()))));
+    return text.toString();
+  }
+
+  static String plan(BackupStatus status) {
+    return "The backup goes to %s, encrypted, and keeps each moment for %s.\n%s\n"
+        .formatted(
+            status.url(),
+            Amounts.span(Duration.ofSeconds(status.keepSeconds())),
+            status.hasObjectLock()
+                ? "Object Lock protects it for that time, also against stolen keys."
+                : "The root access key cannot destroy it, but the provider's key or an intruder on this machine can. A bucket with Object Lock prevents that.");
+  }
+}

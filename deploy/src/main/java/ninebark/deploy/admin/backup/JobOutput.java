@@ -1,0 +1,49 @@
+package ninebark.deploy.admin.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Consumer;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.gateway.remote.backup.Transcript;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.units.Amounts;
+import picocli.CommandLine.ExitCode;
+
+/** Prints the lines of a command that runs in the server. */
+final class JobOutput {
+  static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final int POLLS_PER_PROGRESS = 20;
+
+  private JobOutput() {}
+
+  /** Waits for the end of the command with this path, and returns its exit code. */
+  static int follow(AdminClient server, String path, Consumer<String> out)
+      throws IOException, InterruptedException {
+    for (int line = 0, polls = 1; ; polls++) {
+      var page =
+          AdminJson.read(
+              server.query(
+                  path + BackupEndpoints.PROGRESS,
+                  Map.of(BackupEndpoints.LINE, Integer.toString(line))),
+              Transcript.Page.class);
+      page.lines().forEach(out);
+      line += page.lines().size();
+      if (page.isFinished()) {
+        return end(page.problemCount(), out);
+      }
+      if (polls % POLLS_PER_PROGRESS == 0 && !page.progress().isEmpty()) {
+        out.accept(page.progress());
+      }
+      Thread.sleep(POLL_INTERVAL);
+    }
+  }
+
+  static int end(long problemCount, Consumer<String> out) {
+    if (problemCount == 0) {
+      return ExitCode.OK;
+    }
+    out.accept("FAILED: " + Amounts.count(problemCount, "problem") + "; see above.");
+    return ExitCode.SOFTWARE;
+  }
+}

@@ -1,0 +1,305 @@
+package ninebark.gateway.remote.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveFormat;
+import ninebark.gateway.remote.archive.Catalog;
+import ninebark.gateway.remote.archive.CatalogEntry.Item;
+import ninebark.gateway.remote.archive.CatalogEntry.Member;
+import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.provider.DamagedObjectException;
+import ninebark.gateway.remote.provider.Provider;
+import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.WrongKeyException;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * One check of a backup. It also extends locks, and prunes what no kept manifest needs. Threads:
+ * one.
+ */
+final class BackupCheck {
+  /** Each pack is read once in so many days. */
+  private static final int READ_DAYS = 30;
+
+  private static final int SAMPLE_COUNT = 20;
+  private static final int SMALL_PACK_BYTES = 1 << 20;
+
+  /** The most packs that one check hands over for repair, and for compaction. */
+  private static final int MAX_RETIRED = 10_000;
+
+  private final Archive archive;
+  private final BackupState state;
+  private final BackupPlan plan;
+  private final Transcript transcript;
+  private final Instant now;
+  private final Optional<BackupState.Checked> last;
+  private final Set<StripeId> damaged = new HashSet<>();
+
+  /** The bytes of objects that the newest manifest needs in each pack. */
+  private final Map<StripeId, Long> liveBytes = new HashMap<>();
+
+  /** Members for the trial restore, in an order that differs with each check. */
+  private final NavigableMap<UUID, Member> sample = new TreeMap<>();
+
+  private long versionCount;
+  private long readBytes;
+
+  BackupCheck(
+      Provider provider, BackupState state, BackupPlan plan, Transcript transcript, Instant now)
+      throws IOException {
+    this.archive = new Archive(provider, state.cipher());
+    this.state = state;
+    this.plan = plan;
+    this.transcript = transcript;
+    this.now = now;
+    last = state.checked(plan);
+  }
+
+  void run(boolean readsAll) throws IOException {
+    // In this order, each is at least as new as what references it.
+    var written = state.written(plan);
+    var manifests = archive.manifests();
+    var packs = archive.packs();
+    var prunedBefore = last.map(BackupState.Checked::oldest).orElse(Instant.EPOCH);
+    var head = archive.newest(manifests.navigableKeySet(), transcript::problem);
+    var withheld =
+        written
+            .head()
+            .filter(head.map(Manifest::time).orElse(Instant.MIN)::isBefore)
+            .or(
+                () ->
+                    written
+                        .withheld()
+                        .filter(
+                            time ->
+                                time.isAfter(now.minus(plan.keep()))
+                                    && !manifests.containsKey(time)));
+    withheld.ifPresent(
+        time ->
+            transcript.problem(
+                "%s: was written, but the provider does not return it (%s)"
+                    .formatted(ArchiveFormat.name(time), time)));
+    if (head.isEmpty()) {
+      if (withheld.isEmpty()) {
+        throw new IOException("the backup has no manifest yet");
+      }
+      save(packs, prunedBefore, Instant.EPOCH);
+      return;
+    }
+    var kept = new KeptManifests(archive, head.get(), transcript);
+    kept.read(manifests.navigableKeySet(), plan.keep(), prunedBefore);
+    manifests.tailMap(kept.oldest()).values().forEach(this::checkNotHidden);
+    for (var pack : kept.packs().entrySet()) {
+      checkPack(
+          pack.getKey(), pack.getValue(), Optional.ofNullable(packs.get(pack.getKey())), readsAll);
+    }
+    checkCatalog(head.get(), packs.keySet());
+    restoreSample();
+    boolean mayPrune = kept.isIntact() && withheld.isEmpty();
+    save(packs, mayPrune ? kept.oldest() : prunedBefore, extendLocks(head.get(), packs));
+    transcript.note(
+        "Checked %s since %s, %s and %s. Read %s of packs, and decrypted %s."
+            .formatted(
+                Amounts.count(kept.count(), "manifest"),
+                kept.oldest(),
+                Amounts.count(kept.packs().size(), "pack"),
+                Amounts.count(versionCount, "version"),
+                Amounts.bytes(readBytes),
+                Amounts.count(sample.size(), "sample")));
+    if (mayPrune) {
+      // Newer packs may belong to a manifest that is being written.
+      packs
+          .keySet()
+          .removeIf(
+              pack ->
+                  kept.packs().containsKey(pack) || !pack.created().isBefore(head.get().time()));
+      prune(manifests.headMap(kept.oldest()), packs);
+    }
+  }
+
+  private void checkNotHidden(Provider.Listed object) {
+    if (object.isHidden()) {
+      transcript.problem(
+          object.name()
+              + ": was overwritten or deleted; its first version is used. Replace the provider's access key");
+    }
+  }
+
+  private void checkPack(
+      StripeId pack, long minLength, Optional<Provider.Listed> listed, boolean readsAll)
+      throws IOException {
+    listed.ifPresent(this::checkNotHidden);
+    try {
+      if (listed.isEmpty() || listed.get().length() < minLength) {
+        throw new DamagedObjectException(
+            ArchiveFormat.name(pack), listed.isEmpty() ? "is missing" : "is truncated");
+      }
+      if (readsAll || isDue(pack)) {
+        archive.verify(pack, listed.get().length());
+        readBytes += listed.get().length();
+        transcript.setProgress(Amounts.bytes(readBytes) + " read");
+      }
+    } catch (DamagedObjectException lost) {
+      damaged.add(pack);
+      transcript.problem(lost.getMessage());
+    }
+  }
+
+  /**
+   * Returns true if the pack's day has come since the last check, or if the pack was damaged then.
+   */
+  private boolean isDue(StripeId pack) {
+    long days = Math.max(1, day(now) - day(last.map(BackupState.Checked::time).orElse(now)));
+    return Math.floorMod(day(now) - pack.serial() % READ_DAYS, READ_DAYS) < days
+        || last.filter(checked -> checked.damaged().contains(pack)).isPresent();
+  }
+
+  private static long day(Instant time) {
+    return ChronoUnit.DAYS.between(Instant.EPOCH, time);
+  }
+
+  private void checkCatalog(Manifest head, Set<StripeId> listed) throws IOException {
+    try {
+      var settings = archive.settings(head);
+      var catalog = new Catalog(archive, head.runs(), transcript::problem);
+      for (var each : settings.buckets()) {
+        var name = each.bucket().name() + "/";
+        head.progress()
+            .get(each.bucket().id().value())
+            .unreadable()
+            .forEach(key -> transcript.problem(name + key + ": this store could not read it"));
+        catalog.select(each.bucket().id(), "");
+        for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
+          checkItem(name + entry.get().key().key(), entry.get().item(), listed);
+        }
+        for (var document : each.documents().values()) {
+          var _ = archive.document(document);
+        }
+      }
+      var _ = archive.identities(settings);
+    } catch (DamagedObjectException lost) {
+      transcript.problem("users or settings: " + lost.getMessage());
+    }
+  }
+
+  private void checkItem(String name, Item item, Set<StripeId> listed) {
+    versionCount += item instanceof Item.Version || item instanceof Item.Marker ? 1 : 0;
+    for (var member : item.members()) {
+      var pack = member.range().pack();
+      liveBytes.merge(pack, (long) member.range().length(), Long::sum);
+      if (!listed.contains(pack)) {
+        damaged.add(pack);
+      }
+    }
+    if (item.members().stream().anyMatch(member -> damaged.contains(member.range().pack()))) {
+      transcript.problem(name + ": needs a damaged pack, and will be backed up again");
+    } else if (item instanceof Item.Version(var info, var members)
+        && !members.isEmpty()
+        && ObjectEncryption.attributes(info.headers()).isEmpty()) {
+      sample.put(UUID.randomUUID(), members.getLast());
+      if (sample.size() > SAMPLE_COUNT) {
+        sample.pollLastEntry();
+      }
+    }
+  }
+
+  private void restoreSample() throws IOException {
+    for (var member : sample.values()) {
+      try {
+        var _ = member.decode(archive.cipher(), archive.read(member.range()));
+      } catch (DamagedObjectException | WrongKeyException lost) {
+        if (damaged.add(member.range().pack())) {
+          transcript.problem(Failures.describe(lost));
+        }
+      }
+    }
+  }
+
+  /** Returns the time until which the packs of the newest manifest are locked. */
+  private Instant extendLocks(Manifest head, Map<StripeId, Provider.Listed> packs) {
+    var before = last.map(BackupState.Checked::lockedUntil).orElse(Instant.EPOCH);
+    var until = plan.lockedUntil(now);
+    if (until.isEmpty()
+        || before.isAfter(now.plus(plan.keep()).plus(BackupPlan.LOCK_MARGIN.dividedBy(3)))) {
+      return before;
+    }
+    try {
+      for (var pack : archive.packsOf(head).keySet()) {
+        if (packs.containsKey(pack)) {
+          archive.provider().lock(packs.get(pack), until.get());
+        }
+      }
+      return until.get();
+    } catch (IOException refused) {
+      transcript.problem("locks were not extended: " + Failures.describe(refused));
+      return before;
+    }
+  }
+
+  private void save(Map<StripeId, Provider.Listed> packs, Instant oldest, Instant lockedUntil)
+      throws IOException {
+    long problemCount = transcript.page(Integer.MAX_VALUE).problemCount();
+    var sparse =
+        liveBytes.keySet().stream()
+            .filter(
+                pack -> packs.containsKey(pack) && pack.created().isBefore(now.minus(plan.keep())))
+            .filter(
+                pack ->
+                    2 * liveBytes.get(pack) < Math.max(SMALL_PACK_BYTES, packs.get(pack).length()));
+    var neededFirst =
+        damaged.stream().sorted(Comparator.comparing(pack -> !liveBytes.containsKey(pack)));
+    state.save(
+        new BackupState.Checked(
+            plan.access().url(),
+            now,
+            problemCount == 0 ? Optional.of(now) : last.flatMap(BackupState.Checked::passed),
+            problemCount,
+            neededFirst.limit(MAX_RETIRED).collect(Collectors.toSet()),
+            sparse.limit(MAX_RETIRED).collect(Collectors.toSet()),
+            oldest,
+            lockedUntil,
+            versionCount,
+            packs.values().stream().mapToLong(Provider.Listed::length).sum()));
+  }
+
+  private void prune(Map<Instant, Provider.Listed> manifests, Map<StripeId, Provider.Listed> packs)
+      throws IOException {
+    int deleted = 0;
+    for (var each : manifests.entrySet()) {
+      deleted += delete(each.getKey(), each.getValue()) ? 1 : 0;
+    }
+    for (var each : packs.entrySet()) {
+      deleted += delete(each.getKey().created(), each.getValue()) ? 1 : 0;
+    }
+    int all = manifests.size() + packs.size();
+    if (all > 0) {
+      transcript.note(
+          "Pruned %d of %s.%s"
+              .formatted(
+                  deleted,
+                  Amounts.count(all, "unneeded object"),
+                  deleted < all
+                      ? " The others are locked, or the access key may not delete."
+                      : ""));
+    }
+  }
+
+  private boolean delete(Instant created, Provider.Listed object) throws IOException {
+    return plan.lockedUntil(created).filter(now::isBefore).isEmpty()
+        && archive.provider().delete(object);
+  }
+}

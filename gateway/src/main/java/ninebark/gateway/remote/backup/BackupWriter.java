@@ -1,0 +1,95 @@
+package ninebark.gateway.remote.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Optional;
+import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.archive.ManifestWriter;
+import ninebark.gateway.remote.provider.Provider;
+import ninebark.storagenode.failure.Failures;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the manifests of one plan, and records how far the backup has come. Threads: one. */
+final class BackupWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupWriter.class);
+
+  /** A deleted version stays at the provider until the next full run has expired. */
+  private static final int FULL_RUNS_PER_RETENTION = 4;
+
+  private final ArchiveSource source;
+  private final BackupState state;
+  private final Provider provider;
+  private Optional<ManifestWriter> writer = Optional.empty();
+  private Optional<Instant> head = Optional.empty();
+  private Optional<Instant> withheld = Optional.empty();
+  private Optional<BackupState.Checked> appliedCheck = Optional.empty();
+
+  BackupWriter(ArchiveSource source, BackupState state, Provider provider) {
+    this.source = source;
+    this.state = state;
+    this.provider = provider;
+  }
+
+  /** Writes a manifest if anything has changed. Returns true if more is waiting. */
+  boolean write(BackupPlan plan, Instant now) throws IOException {
+    var before = state.written(plan);
+    try {
+      // Another gateway may have continued the backup meanwhile.
+      if (writer.isEmpty() || !head.equals(before.head())) {
+        open(before);
+      }
+      var manifests = writer.orElseThrow();
+      applyCheck(manifests, state.checked(plan));
+      var manifest =
+          manifests.write(
+              now, plan.keep().dividedBy(FULL_RUNS_PER_RETENTION), plan.lockedUntil(now));
+      head = Optional.of(manifest.time());
+      state.save(
+          new BackupState.Written(
+              before.url(),
+              head,
+              manifest.isComplete() ? Optional.of(now) : before.completeUntil(),
+              manifest.unreadableCount(),
+              withheld,
+              Optional.empty()));
+      return manifests.hasMore();
+    } catch (IOException failure) {
+      if (!Thread.currentThread().isInterrupted()) {
+        state.save(
+            before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));
+      }
+      throw failure;
+    }
+  }
+
+  private void open(BackupState.Written before) throws IOException {
+    var archive = new Archive(provider, state.cipher());
+    var newest =
+        archive
+            .newest(archive.manifests().navigableKeySet(), LOG::warn)
+            .filter(found -> found.store().equals(source.store()));
+    // The listing makes hidden packs readable.
+    var _ = archive.packs();
+    head = before.head();
+    withheld =
+        head.filter(newest.map(Manifest::time).orElse(Instant.MIN)::isBefore).or(before::withheld);
+    writer = Optional.of(new ManifestWriter(source, provider, state.cipher(), newest));
+    appliedCheck = Optional.empty();
+  }
+
+  private void applyCheck(ManifestWriter manifests, Optional<BackupState.Checked> checked) {
+    if (checked.isPresent() && !checked.equals(appliedCheck)) {
+      var retired = new HashSet<>(checked.get().damaged());
+      retired.addAll(checked.get().sparse());
+      manifests.retire(retired);
+      if (checked.get().problemCount() > 0) {
+        manifests.repair();
+      }
+      appliedCheck = checked;
+    }
+  }
+}

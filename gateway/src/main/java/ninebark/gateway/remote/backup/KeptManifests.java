@@ -1,0 +1,111 @@
+package ninebark.gateway.remote.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveFormat;
+import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.provider.DamagedObjectException;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * Verifies the chain of the manifests within the retention, and finds the packs that they need.
+ * Threads: one.
+ */
+final class KeptManifests {
+  private final Archive archive;
+  private final Transcript transcript;
+  private final Map<StripeId, Long> minLengths = new HashMap<>();
+  private Manifest oldest;
+  private int count = 1;
+  private boolean isIntact = true;
+
+  KeptManifests(Archive archive, Manifest head, Transcript transcript) {
+    this.archive = archive;
+    this.oldest = head;
+    this.transcript = transcript;
+  }
+
+  /**
+   * Reads back to the last complete manifest before the retention. So the newest complete state
+   * never expires.
+   *
+   * @param prunedBefore earlier manifests are not expected
+   */
+  void read(NavigableSet<Instant> times, Duration keep, Instant prunedBefore) throws IOException {
+    var start = oldest.time().minus(keep);
+    var expected = new TreeSet<Instant>();
+    add(oldest, expected);
+    for (var time : times.headSet(oldest.time(), false).descendingSet()) {
+      if (reaches(start) || time.isBefore(prunedBefore)) {
+        break;
+      }
+      var found = archive.manifest(time, transcript::problem);
+      if (found.isPresent()) {
+        if (!oldest.previous().equals(Optional.of(time))) {
+          addInherited();
+        }
+        oldest = found.get();
+        add(oldest, expected);
+        transcript.setProgress(Amounts.count(++count, "manifest") + " verified");
+      }
+    }
+    addInherited();
+    for (var time : expected.tailSet(reaches(start) ? oldest.time() : prunedBefore)) {
+      isIntact = false;
+      if (!times.contains(time)) {
+        transcript.problem("%s: is missing (%s)".formatted(ArchiveFormat.name(time), time));
+      }
+    }
+  }
+
+  private boolean reaches(Instant start) {
+    return oldest.isComplete() && !oldest.finished().isAfter(start);
+  }
+
+  private void add(Manifest manifest, Set<Instant> expected) {
+    expected.remove(manifest.time());
+    manifest.previous().ifPresent(expected::add);
+    manifest.newPacks().forEach((pack, length) -> minLengths.merge(pack, length, Math::max));
+  }
+
+  /** Adds the packs that a manifest has from predecessors that are not read. */
+  private void addInherited() throws IOException {
+    try {
+      archive
+          .packsOf(oldest)
+          .forEach(
+              (pack, end) ->
+                  minLengths.merge(pack, (long) end + ArchiveFormat.TRAILER_BYTES, Math::max));
+    } catch (DamagedObjectException lost) {
+      transcript.problem(lost.getMessage());
+      isIntact = false;
+    }
+  }
+
+  /** Returns the needed packs, each with its least length. */
+  Map<StripeId, Long> packs() {
+    return minLengths;
+  }
+
+  Instant oldest() {
+    return oldest.time();
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** Returns false if further packs may be needed, so that nothing may be pruned. */
+  boolean isIntact() {
+    return isIntact;
+  }
+}

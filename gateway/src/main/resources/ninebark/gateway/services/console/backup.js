@@ -1,0 +1,57 @@
+import {admin, command, may} from './api.js';
+import {Loaded, Source, State, Table, html, useData} from './components.js';
+import {ago, number, span, time} from './format.js';
+import {useState} from './preact.js';
+
+const REFRESH_SECONDS = 5;
+
+/** The backup: how current it is, its check, and the moments that it keeps. */
+export default function Backup() {
+  const state = useData(() => admin('/backup'), [], REFRESH_SECONDS);
+  return html`<div class="head"><h1>Backup</h1></div>
+    <${Loaded} from=${state}>${({backup}) => (backup ? html`<${Status} backup=${backup} /><${Moments} />`
+      : html`<section class="panel"><h2>This store has no backup</h2>
+        <p class="quiet">Any S3 store can keep an encrypted copy of all objects, users and settings.
+          Run <code>ninebark backup start --to URL</code> on the server's machine. No access key can start or stop it, so a stolen key cannot either.</p></section>`)}<//>`;
+}
+
+function Status({backup}) {
+  const [checkCount, setCheckCount] = useState(0);
+  const rights = useData(() => may(['ninebark:ManageBackgroundWork'], ['ninebark:InspectObjects']));
+  return html`<section class="panel"><div class="head"><h2>${backup.url}</h2>
+      ${rights.data?.every(Boolean) && html`<button onClick=${() => setCheckCount(checkCount + 1)}>Check now</button>`}</div>
+    <ul class="findings">${backup.problems.length === 0 && html`<li><${State} level="ok">The backup is current and checked<//></li>`}
+      ${backup.problems.map(({what, remedy}) => html`<li><${State} level="warning">The backup ${what}<//><p class="quiet">${remedy}</p></li>`)}</ul>
+    <${Table} caption="Backup" rows=${[{key: backup.url}]} columns=${[
+      {name: 'changes until', of: () => (backup.completeUntil ? time(backup.completeUntil, true) : 'not yet')},
+      {name: 'check passed', of: () => (backup.checked ? ago(backup.checked) : 'not yet')},
+      {name: 'retention', of: () => span(backup.keepSeconds)},
+      {name: 'Object Lock', of: () => (backup.hasObjectLock ? 'on' : 'off')},
+    ]} />
+    ${checkCount > 0 && html`<${RunningCheck} key=${checkCount} />`}
+    <${Source} command="backup status" metrics=${['backup_delay_seconds', 'backup_problems']} />
+  </section>`;
+}
+
+function RunningCheck() {
+  const started = useData(() => command('/backup/check', {}));
+  return html`<${Loaded} from=${started}>${() => html`<${CheckLines} />`}<//>`;
+}
+
+function CheckLines() {
+  const page = useData(() => admin('/backup/check/progress'), [], 2);
+  return html`<${Loaded} from=${page}>${({lines, progress, isFinished}) => html`<div role="status">
+    ${lines.map(line => html`<p>${line}</p>`)}${!isFinished && html`<p class="quiet">Checking… ${progress}</p>`}</div>`}<//>`;
+}
+
+function Moments() {
+  const list = useData(() => admin('/backup/list'));
+  return html`<section class="panel"><h2>Moments that can be restored</h2><${Loaded} from=${list}>${({days}) => html`
+    <${Table} caption="Moments" rows=${days.toReversed().map(day => ({...day, key: day.first}))} empty="None yet." columns=${[
+      {name: 'from', of: day => time(day.first, true)},
+      {name: 'to', of: day => time(day.last, true)},
+      {name: 'moments', number: true, of: day => number(day.momentCount)},
+    ]} />`}<//>
+    <${Source} command="backup list" />
+  </section>`;
+}

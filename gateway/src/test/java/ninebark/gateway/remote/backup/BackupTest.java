@@ -1,0 +1,367 @@
+package ninebark.gateway.remote.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import ninebark.erasure.Scheme;
+import ninebark.gateway.TestStore;
+import ninebark.gateway.access.identities.Identities;
+import ninebark.gateway.access.identities.IdentityTransfer;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.provider.MemoryProvider;
+import ninebark.gateway.remote.provider.ProviderAccess;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.metadata.Content;
+import ninebark.metadata.ETag;
+import ninebark.metadata.NewObject;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
+import ninebark.metadata.VersionListing;
+import ninebark.metadata.VersionSelector;
+import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.fixture.MemoryStripes;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Writes, checks and restores backups in memory, with crashes and a hostile provider. */
+class BackupTest {
+  private static final byte[] ROOT_KEY = new byte[RootKeys.KEY_BYTES];
+  private static final String BUCKET = "payroll";
+  private static final Duration KEEP = Duration.ofDays(4);
+
+  private Instant now = Instant.parse("2027-01-01T00:00:00Z");
+  private final BackupPlan plan =
+      new BackupPlan(new ProviderAccess("memory", "", ""), KEEP, false, now);
+  private final DataCipher cipher = new DataCipher(ROOT_KEY);
+  private final MemoryProvider provider = new MemoryProvider();
+  private final MemoryStripes stripes = new MemoryStripes(1 << 20);
+  private final Map<String, String> expected = new TreeMap<>();
+  private RestoreTarget store;
+  private BackupState state;
+  private BucketId bucket;
+  private BackupWriter writer;
+
+  private record Restored(Map<String, String> objects, Transcript.Page report) {}
+
+  @BeforeEach
+  void createStore() throws IOException {
+    store = newStore();
+    state = new BackupState(store.index(), cipher);
+    store.index().submit(new Command.CreateBucket(new BucketName(BUCKET), TestStore.ROOT, "here"));
+    bucket = store.index().findBucket(BUCKET).orElseThrow().id();
+    restart();
+  }
+
+  private RestoreTarget newStore() throws IOException {
+    var index = new MemoryIndex(() -> now);
+    var secrets = new SecretBox(ROOT_KEY);
+    var identities = Identities.open(TestStore.accounts(), index, secrets, (_, _) -> {}, () -> now);
+    return new RestoreTarget(
+        index,
+        stripes,
+        cipher,
+        StorageClasses.of(Map.of("STANDARD", Scheme.rs(2, 1))),
+        new IdentityTransfer(identities, secrets),
+        () -> 1,
+        true);
+  }
+
+  private void restart() {
+    writer =
+        new BackupWriter(
+            new ArchiveSource(
+                new UUID(0, 1),
+                store.index(),
+                stripes,
+                store.identities(),
+                ArchiveSource.Selection.ALL),
+            state,
+            provider);
+  }
+
+  private void put(String key, String text) throws IOException {
+    put(key, text.length(), new Content.Inline(cipher.encrypt(text.getBytes(UTF_8))));
+    expected.put(key, text);
+  }
+
+  private void put(String key, int length, Content content) throws IOException {
+    store
+        .index()
+        .submit(
+            new Command.PutObject(
+                bucket,
+                new ObjectKey(key),
+                new NewObject(
+                    new ETag("0".repeat(32)),
+                    length,
+                    "STANDARD",
+                    TestStore.ROOT,
+                    List.of(),
+                    List.of(),
+                    content),
+                Precondition.NONE));
+  }
+
+  private void putStriped(String key, int length) throws IOException {
+    try (var out = stripes.write(new StripeOwner(1, key, 1, 0), Scheme.rs(2, 1))) {
+      out.write(ByteBuffer.allocate(length));
+      put(key, length, new Content.Striped(out.finish()));
+    }
+    expected.put(key, "striped");
+  }
+
+  private void delete(String key) throws IOException {
+    store.index().submit(new Command.DeleteObject(bucket, new ObjectKey(key), Precondition.NONE));
+    expected.remove(key);
+  }
+
+  /** Returns a moment at which the backup has everything. */
+  private Instant backUp() throws IOException {
+    do {
+      now = now.plusSeconds(60);
+    } while (writer.write(plan, now));
+    return now.plusSeconds(59);
+  }
+
+  private Transcript.Page check() throws IOException {
+    var transcript = new Transcript();
+    new BackupCheck(provider, state, plan, transcript, now).run(true);
+    return transcript.page(0);
+  }
+
+  private Restored restore(Instant moment) throws Exception {
+    var target = newStore();
+    var transcript = new Transcript();
+    var request =
+        new RestoreRequest(
+            plan.access(),
+            new RestoreScope(Optional.of(moment), Optional.empty(), ""),
+            List.of(),
+            false);
+    try {
+      new StoreRestore(target, request, provider, transcript).run();
+    } catch (IOException failure) {
+      transcript.problem(failure.toString());
+      return new Restored(Map.of(), transcript.page(0));
+    }
+    var id = target.index().findBucket(BUCKET).orElseThrow().id();
+    var objects = new TreeMap<String, String>();
+    Optional<VersionListing.Position> after = Optional.empty();
+    do {
+      var page = target.index().query(new Query.ListVersionStates(id, after, 1_000));
+      for (var each : page.versions()) {
+        var content =
+            target
+                .index()
+                .query(new Query.ReadObject(id, each.key()))
+                .hit()
+                .orElseThrow()
+                .content();
+        objects.put(
+            each.key().value(),
+            content instanceof Content.Inline(var bytes)
+                ? new String(cipher.decrypt(bytes), UTF_8)
+                : "striped");
+      }
+      after = page.resumeAfter();
+    } while (after.isPresent());
+    return new Restored(objects, transcript.page(0));
+  }
+
+  private void assertRestores(Instant moment, Map<String, String> objects) throws Exception {
+    var restored = restore(moment);
+    assertClean(restored.report);
+    assertThat(restored.objects).isEqualTo(objects);
+  }
+
+  private static void assertClean(Transcript.Page report) {
+    assertThat(report.problemCount()).as("%s", report).isZero();
+  }
+
+  private long storedBytes() {
+    return provider.objects.values().stream().mapToLong(bytes -> bytes.length).sum();
+  }
+
+  @Test
+  void each_kept_moment_comes_back_despite_crashes_merges_and_pruning() throws Exception {
+    var random = new Random(1);
+    var moments = new TreeMap<Instant, Map<String, String>>();
+    for (int round = 0; round < 90; round++) {
+      now = now.plus(Duration.ofHours(round < 60 ? 5 : 0));
+      put("k" + random.nextInt(40), "round " + round);
+      delete("k" + random.nextInt(40));
+      provider.changesLeft.set(random.nextInt(8));
+      try {
+        backUp();
+        assertClean(check());
+      } catch (IOException killed) {
+        assertThat(killed).hasMessage("killed");
+        if (random.nextBoolean()) {
+          restart();
+        }
+      }
+      provider.changesLeft.set(Integer.MAX_VALUE);
+      moments.put(backUp(), Map.copyOf(expected));
+    }
+    assertClean(check());
+    for (var moment : moments.tailMap(now.minus(KEEP)).entrySet()) {
+      assertRestores(moment.getKey(), moment.getValue());
+    }
+    assertThat(restore(moments.firstKey()).report.lines())
+        .singleElement()
+        .asString()
+        .contains("the backup begins at");
+
+    var archive = new Archive(provider, cipher);
+    var referenced = new HashSet<StripeId>();
+    for (var time : archive.manifests().keySet()) {
+      var manifest = archive.manifest(time, _ -> {}).orElseThrow();
+      referenced.addAll(archive.packsOf(manifest).keySet());
+      referenced.addAll(manifest.newPacks().keySet());
+    }
+    assertThat(archive.packs().keySet()).isEqualTo(referenced);
+  }
+
+  @Test
+  void each_swapped_truncated_changed_or_withheld_object_is_noticed() throws Exception {
+    put("salaries", "old");
+    backUp();
+    put("salaries", "new");
+    put("bonus", "none");
+    var moment = backUp();
+    var original = Map.copyOf(expected);
+    put("later", "text");
+    backUp();
+    var sound = new TreeMap<>(provider.objects);
+    for (var name : sound.keySet()) {
+      var bytes = sound.get(name);
+      assertThat(name + new String(bytes, UTF_8)).doesNotContain(BUCKET, "salaries");
+      var flipped = bytes.clone();
+      flipped[10] ^= 1;
+      var swapped =
+          Objects.requireNonNullElse(sound.lowerEntry(name), sound.higherEntry(name)).getValue();
+      for (var forged :
+          Arrays.asList(flipped, swapped, Arrays.copyOf(bytes, bytes.length / 4), null)) {
+        provider.objects.compute(name, (_, _) -> forged);
+        assertThat(check().problemCount()).as(name).isPositive();
+        var restored = restore(moment);
+        assertThat(restored.objects.equals(original) || restored.report.problemCount() > 0)
+            .as("%s: %s", name, restored)
+            .isTrue();
+        provider.objects.put(name, bytes);
+        assertThat(provider.objects.keySet()).isEqualTo(sound.keySet());
+      }
+    }
+    assertClean(check());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void a_lost_pack_or_manifest_is_written_again_after_a_check(int lost) throws Exception {
+    put("salaries", "text");
+    backUp();
+    provider.objects.remove(List.copyOf(provider.objects.keySet()).get(lost));
+    assertThat(check().problemCount()).isPositive();
+    assertRestores(backUp(), expected);
+  }
+
+  @Test
+  void a_provider_that_goes_back_in_time_is_noticed_also_after_a_restart() throws Exception {
+    backUp();
+    var old = Set.copyOf(provider.objects.keySet());
+    put("salaries", "text");
+    backUp();
+    provider.objects.keySet().retainAll(old);
+    restart();
+    assertRestores(backUp(), expected);
+    assertThat(check().lines()).anyMatch(line -> line.contains("does not return it"));
+  }
+
+  @Test
+  void an_unreadable_object_is_named_and_retried_and_delays_no_other() throws Exception {
+    putStriped("broken", 100);
+    put("sound", "text");
+    stripes.readFailure = Optional.of(new IOException("offline"));
+    var restored = restore(backUp());
+    assertThat(restored.objects).containsOnlyKeys("sound");
+    assertThat(restored.report.toString()).contains("problem: payroll/broken", "1 of 2 versions");
+    assertThat(state.written(plan).unreadableCount()).isOne();
+    stripes.readFailure = Optional.empty();
+    assertRestores(backUp(), expected);
+  }
+
+  @Test
+  void a_change_of_metadata_uploads_no_bytes_and_an_idle_round_sends_nothing() throws Exception {
+    putStriped("large", 100_000);
+    backUp();
+    long before = storedBytes();
+    store
+        .index()
+        .submit(
+            new Command.SetTags(
+                bucket, new ObjectKey("large"), VersionSelector.CURRENT, List.of()));
+    backUp();
+    assertThat(storedBytes() - before).isBetween(1L, 5_000L);
+    provider.requestCount.set(0);
+    backUp();
+    assertThat(provider.requestCount).hasValue(0);
+  }
+
+  @Test
+  void the_space_of_deleted_objects_comes_back() throws Exception {
+    put("kept", "text");
+    put("deleted", "x".repeat(16_000));
+    backUp();
+    delete("deleted");
+    for (int i = 0; i < 4; i++) {
+      now = now.plus(KEEP);
+      backUp();
+      assertClean(check());
+    }
+    assertThat(storedBytes()).isLessThan(16_000);
+    assertRestores(backUp(), expected);
+  }
+
+  @Tag("gate")
+  @Test
+  void a_hundred_thousand_objects_leave_and_return_in_few_requests() throws Exception {
+    for (int i = 0; i < 100_000; i++) {
+      put("key " + i, "text " + i);
+      if (i == 70_000) {
+        // The first scan is interrupted, and the feed has the rest.
+        assertThat(writer.write(plan, now)).isTrue();
+        restart();
+      }
+    }
+    assertThat(restore(Instant.MAX).report.toString()).contains("still catching up");
+    assertRestores(backUp(), expected);
+    assertThat(provider.requestCount).hasValueLessThan(500);
+  }
+}
