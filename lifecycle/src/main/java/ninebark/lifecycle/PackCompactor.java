@@ -6,12 +6,18 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import ninebark.metadata.Index;
 import ninebark.metadata.PackUse;
 import ninebark.metadata.Query;
@@ -19,14 +25,17 @@ import ninebark.metadata.pack.PackRewrite;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskFullException;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.UnwritableException;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.units.Amounts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +43,7 @@ import org.slf4j.LoggerFactory;
  * Frees the space of deleted members by rewriting their packs, and merges small packs. It runs
  * after each re-encoding, and all the time while disks are nearly full.
  *
- * <p>Threads: one of its own, started by {@link #start}; {@link #compact} may also be called
- * directly, by one thread at a time.
+ * <p>Threads: one of its own, started by {@link #start}.
  */
 public final class PackCompactor implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PackCompactor.class);
@@ -54,20 +62,33 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   /** Packs below this part of a full pack are merged. */
   private static final int SMALL_DIVISOR = 4;
 
+  /** Copies take at most this part of the free space, without their parity, so uploads go on. */
+  private static final int ROOM_DIVISOR = 4;
+
+  /** The same on full disks, which keep space for compaction. */
+  private static final int LEAST_ROOM_PACKS = 64;
+
   /** A search without result is followed by a pause of this many times its duration. */
   private static final int REST_FACTOR = 10;
 
   private final Index index;
   private final Stripes stripes;
   private final Supplier<ClusterMap> map;
-  private final BooleanSupplier isNearlyFull;
+  private final Function<DiskId, DiskStatus> disks;
   private final Packs.Throttle throttle;
   private final Counter copiedBytes;
   private final BackgroundLoop loop;
   private final AtomicBoolean isRequested = new AtomicBoolean();
   private final AtomicLong deletedBytes = new AtomicLong();
+
+  /** Packs whose members were moved, as they were listed then. Garbage collection changes that. */
+  private final Set<PackUse> emptied = new HashSet<>();
+
   private volatile boolean isFreeingSpace;
   private volatile Deadline stalled = Deadline.after(STALL_TIME);
+
+  /** True if the last walk had no room for all packs. */
+  private boolean hasMore;
 
   /** Set before the worker thread starts. */
   private BooleanSupplier isBackgroundLeader = () -> true;
@@ -79,13 +100,13 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
       Index index,
       Stripes stripes,
       Supplier<ClusterMap> map,
-      BooleanSupplier isNearlyFull,
+      Function<DiskId, DiskStatus> disks,
       Packs.Throttle throttle,
       MeterRegistry meters) {
     this.index = index;
     this.stripes = stripes;
     this.map = map;
-    this.isNearlyFull = isNearlyFull;
+    this.disks = disks;
     this.throttle = throttle;
     copiedBytes =
         Counter.builder("ninebark.pack.compaction.bytes")
@@ -113,7 +134,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   }
 
   private Duration runIfDue() throws IOException {
-    if (!isBackgroundLeader.getAsBoolean() || !(isRequested.get() || isNearlyFull.getAsBoolean())) {
+    if (!isBackgroundLeader.getAsBoolean() || !(isRequested.get() || hasMore || isNearlyFull())) {
       isFreeingSpace = false;
       return POLL_INTERVAL;
     }
@@ -121,29 +142,32 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
       return POLL_INTERVAL;
     }
     long began = System.nanoTime();
-    boolean wasRequested = isRequested.getAndSet(false);
-    boolean hasMore = true;
+    boolean mergesSmall = isRequested.getAndSet(false);
     try {
-      hasMore = compact() > 0;
-      return hasMore
-          ? Duration.ZERO
-          : POLL_INTERVAL.plusNanos(REST_FACTOR * (System.nanoTime() - began));
+      if (compact(mergesSmall)) {
+        return Duration.ZERO;
+      }
     } catch (DiskFullException | UnwritableException waiting) {
       // Status names full and offline disks. The packs that were emptied so far will make room.
       LOG.debug("pack compaction waits", waiting);
-      return POLL_INTERVAL;
-    } finally {
-      if (wasRequested && hasMore) {
-        request();
-      }
+      return POLL_INTERVAL.plusNanos(System.nanoTime() - began);
     }
+    return POLL_INTERVAL.plusNanos(REST_FACTOR * (System.nanoTime() - began));
   }
 
-  /** Rewrites the packs that are worth it, and returns the number of copied bytes. */
-  public long compact() throws IOException {
-    boolean isUrgent = isNearlyFull.getAsBoolean();
-    double maxDeleted = maxDeleted(isUrgent);
-    var copied = new AtomicLong();
+  private boolean isNearlyFull() {
+    return map.get().disks().stream().anyMatch(each -> disks.apply(each.disk()).needsSpace());
+  }
+
+  /**
+   * Rewrites the packs that are worth it; returns true if that was done for their deleted bytes.
+   */
+  private boolean compact(boolean mergesSmall) throws IOException {
+    boolean isUrgent = isNearlyFull();
+    var places = places();
+    double urgentLimit = measure(places);
+    var sparse = new HashMap<StripeId, PackUse>();
+    int emptiedCount = emptied.size();
     var rewrite =
         new PackRewrite(
             index,
@@ -151,39 +175,43 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
             isUrgent ? Packs.Throttle.NONE : throttle,
             member -> {
               stalled = Deadline.after(STALL_TIME);
-              copied.addAndGet(member.extent().storedLength());
               copiedBytes.increment(member.extent().storedLength());
+              Optional.ofNullable(sparse.get(member.extent().stripe())).ifPresent(emptied::add);
             });
-    var places = places();
-    var isAnySparse = new AtomicBoolean();
+    hasMore = false;
     PackUse.forEach(
         index,
         use -> {
           var place = places.get(use.pack().group());
-          if (place == null) {
+          if (place == null || emptied.contains(use)) {
             return;
           }
-          if (use.deletedBytes() > maxDeleted * use.memberBytes()) {
-            isAnySparse.set(true);
-            rewrite.move(use, place.target);
-          } else if (!isUrgent && use.memberBytes() < place.packBytes / SMALL_DIVISOR) {
+          if (use.deletedBytes()
+              > (place.isNearlyFull ? urgentLimit : MAX_DELETED) * use.memberBytes()) {
+            if (place.room.getAndAdd(-use.referencedBytes()) > 0
+                && rewrite.move(use, place.target)) {
+              sparse.put(use.id(), use);
+            } else {
+              hasMore = true;
+            }
+          } else if (mergesSmall
+              && !isUrgent
+              && use.memberBytes() < place.packBytes / SMALL_DIVISOR) {
             rewrite.merge(use, place.target);
           }
         });
-    isFreeingSpace = isAnySparse.get();
-    rewrite.run(
-        () -> isBackgroundLeader.getAsBoolean() && (isUrgent || !isNearlyFull.getAsBoolean()));
-    if (copied.get() > 0) {
-      LOG.info("pack compaction: copied {}", Amounts.bytes(copied.get()));
-    }
-    return copied.get();
+    isFreeingSpace = !sparse.isEmpty() || !emptied.isEmpty();
+    rewrite.run(() -> isBackgroundLeader.getAsBoolean() && (isUrgent || !isNearlyFull()));
+    return emptied.size() > emptiedCount;
   }
 
   /**
-   * Returns the limit for this walk. On nearly full disks it follows the average, so that the
-   * emptiest packs go first.
+   * Counts the deleted bytes, and returns the limit for nearly full disks. It follows the average,
+   * so that the emptiest packs go first.
    */
-  private double maxDeleted(boolean isUrgent) throws IOException {
+  private double measure(Map<GroupId, Place> places) throws IOException {
+    var waiting = Set.copyOf(emptied);
+    emptied.clear();
     var all = new AtomicLong();
     var deleted = new AtomicLong();
     PackUse.forEach(
@@ -191,23 +219,56 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
         use -> {
           all.addAndGet(use.memberBytes());
           deleted.addAndGet(use.deletedBytes());
+          if (waiting.contains(use) && places.containsKey(use.pack().group())) {
+            emptied.add(use);
+            places.get(use.pack().group()).room.addAndGet(-use.referencedBytes());
+          }
         });
     if (deletedBytes.getAndSet(deleted.get()) != deleted.get()) {
       stalled = Deadline.after(STALL_TIME);
     }
     double average = (double) deleted.get() / Math.max(1, all.get());
-    return isUrgent ? Math.clamp(average / 2, MAX_DELETED_NEARLY_FULL, MAX_DELETED) : MAX_DELETED;
+    return Math.clamp(average / 2, MAX_DELETED_NEARLY_FULL, MAX_DELETED);
   }
 
-  /** The groups with one scheme on one device class, and the length of a full pack in them. */
-  private record Place(Packs.Target target, long packBytes) {}
+  /**
+   * The groups with one scheme on one device class, and the length of a full pack in them.
+   *
+   * @param room the bytes that may still be copied before emptied packs are erased
+   */
+  private record Place(
+      Packs.Target target, long packBytes, boolean isNearlyFull, AtomicLong room) {}
 
   private Map<GroupId, Place> places() throws IOException {
     var places = new HashMap<GroupId, Place>();
     for (var groups : Relocation.similarGroups(map.get())) {
       var target = Packs.Target.of(groups, true);
-      var place = new Place(target, stripes.packs().capacity(target));
-      groups.forEach(group -> places.put(group.id(), place));
+      var states =
+          groups.stream()
+              .flatMap(group -> group.disks().stream())
+              .distinct()
+              .collect(Collectors.toMap(Function.identity(), disks));
+      boolean isWritable =
+          groups.stream()
+              .anyMatch(
+                  group ->
+                      IntStream.range(0, group.scheme().n())
+                          .allMatch(
+                              shard ->
+                                  HandoffDisks.writeTarget(
+                                          group, shard, disk -> disks.apply(disk).state().isSound())
+                                      .isPresent()));
+      if (isWritable) {
+        long packBytes = stripes.packs().capacity(target);
+        long room = states.values().stream().mapToLong(DiskStatus::freeBytes).sum() / ROOM_DIVISOR;
+        var place =
+            new Place(
+                target,
+                packBytes,
+                states.values().stream().anyMatch(DiskStatus::needsSpace),
+                new AtomicLong(Math.max(room, LEAST_ROOM_PACKS * packBytes)));
+        groups.forEach(group -> places.put(group.id(), place));
+      }
     }
     return places;
   }

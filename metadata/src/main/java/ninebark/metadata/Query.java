@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.StripeId;
@@ -170,13 +171,16 @@ public sealed interface Query<R> {
 
   /**
    * @param references those of the first versions that were asked for; at least one list
+   * @param shared the rows that other versions reference too
    * @param nextPart present if the last of these versions has further parts
    */
   record VersionReferences(
       long partition,
       List<List<ExtentReference.ReferencedExtents>> references,
+      Set<ExtentReference> shared,
       Optional<Integer> nextPart) {
     public VersionReferences {
+      shared = Set.copyOf(shared);
       references = List.copyOf(references);
     }
   }

@@ -90,12 +90,7 @@ final class StoreWorkers {
     compactor =
         resources.add(
             new PackCompactor(
-                data.index,
-                stripes,
-                data.map,
-                () -> diskStates().stream().anyMatch(DiskStatus::needsSpace),
-                transitions::throttle,
-                meters));
+                data.index, stripes, data.map, data.disks::status, transitions::throttle, meters));
     var nearlyFull =
         snapshots
             .filter(_ -> data.nodes.isEmpty())

@@ -274,7 +274,7 @@ public final class SimulatedGateway {
             lifecycle,
             meters);
     var compactor =
-        new PackCompactor(index, stripes, map, () -> false, transitions::throttle, meters);
+        new PackCompactor(index, stripes, map, disks::status, transitions::throttle, meters);
     reencodings =
         new ReencodingWorker(index, transitions, compactor::request, clock, lifecycle, meters);
     var rootKeys = RootKeys.of(rootKey);

@@ -134,8 +134,8 @@ final class ReencodingBatch {
         index,
         bucket.id(),
         List.copyOf(versions.keySet()),
-        (name, partition, row) -> {
-          if (collect(versions.get(name), partition, row)) {
+        (name, holder, row) -> {
+          if (collect(versions.get(name), holder, row)) {
             collected.add(name);
           }
         });
@@ -216,13 +216,15 @@ final class ReencodingBatch {
   }
 
   /** Returns true if any extent of the row is to be packed. */
-  private boolean collect(Version version, long partition, ExtentReference.ReferencedExtents row)
+  private boolean collect(
+      Version version, VersionExtents.Holder holder, ExtentReference.ReferencedExtents row)
       throws IOException {
     var destination = destination(version.kind);
     long before = bytes;
     for (var extent : row.extents()) {
-      if (!extent.isPacked() || (version.isCovered && destination.lacks(extent))) {
-        destination.packer.add(new Packer.Source(partition, row.reference(), extent));
+      boolean isDue = !extent.isPacked() || (version.isCovered && destination.lacks(extent));
+      if (isDue && !holder.forbids(map, extent, version.kind.scheme())) {
+        destination.packer.add(new Packer.Source(holder.partition(), row.reference(), extent));
         bytes += extent.storedLength();
       }
     }
@@ -266,13 +268,13 @@ final class ReencodingBatch {
         index,
         bucket.id(),
         List.copyOf(waiting.keySet()),
-        (name, _, row) -> {
+        (name, holder, row) -> {
           var version = waiting.get(name);
           var destination = destination(version.kind);
           for (var extent : row.extents()) {
             version.isRewritten |= extent.isPacked();
             version.hasFailed |=
-                destination.lacks(extent)
+                (destination.lacks(extent) && !holder.forbids(map, extent, version.kind.scheme()))
                     || (!extent.isPacked() && failedDestinations.contains(destination));
           }
         });

@@ -313,7 +313,7 @@ public final class TransitionWorker {
     /**
      * Replaces the stripes of one part after the other, and changes the class at the end. A retry
      * continues behind the parts that were moved. Copies that share the parts get the new stripes
-     * too.
+     * too, unless those are less durable.
      */
     private Result movePartByPart(Content.Parts content) throws IOException {
       var version = new Query.VersionName(request.key(), request.target().version());
@@ -321,9 +321,10 @@ public final class TransitionWorker {
           index,
           bucket.id(),
           List.of(version),
-          (_, partition, row) -> {
+          (_, holder, row) -> {
             if (row.reference() instanceof ExtentReference.PartReference(long id, int number)
                 && id == content.contentId()
+                && !holder.forbids(map.get(), row.extents().getFirst(), kind.scheme())
                 && !isStoredAsRequested(row.extents())) {
               var part =
                   index
@@ -338,7 +339,7 @@ public final class TransitionWorker {
                       RecoveryRecord.NONE);
               unreferenced.clear();
               var move = new Command.ExtentMove(row.reference(), row.extents(), copy);
-              if (!(index.submit(new Command.MoveStripes(partition, List.of(move)))
+              if (!(index.submit(new Command.MoveStripes(holder.partition(), List.of(move)))
                   instanceof Reply.MoveStripes.Moved)) {
                 stripes.erase(copy);
                 throw new IOException("part " + number + " changed while it was being copied");

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccountId;
@@ -21,6 +22,7 @@ import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
@@ -221,5 +223,36 @@ class ReencodingWorkerTest {
     now = now.plus(Duration.ofDays(1));
     runUntilDone();
     assertThat(status("all").counts()).isEqualTo(Reencoding.Counts.ZERO);
+  }
+
+  @Test
+  void a_copy_in_a_weaker_class_does_not_weaken_the_data_that_it_shares() throws Exception {
+    index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
+    put("one", 1, "GLACIER_IR", COLD);
+    var id = bucket("one").id();
+    var source =
+        index.query(new Query.HeadObject(id, new ObjectKey("GLACIER_IR1"))).hit().orElseThrow();
+    index.submit(
+        new Command.CopyObject(
+            id,
+            new ObjectKey("STANDARD1"),
+            new Command.CopySource(
+                id, source.key(), source.version(), source.etag(), Optional.empty()),
+            new Command.CopyAttributes(
+                "STANDARD",
+                new AccountId("a"),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                ObjectLock.NONE),
+            false,
+            Precondition.NONE));
+
+    reencodings().startClass("STANDARD");
+    runUntilDone();
+
+    assertThat(status().counts()).isEqualTo(new Reencoding.Counts(1, 0, 0, 0));
+    assertThat(schemeOf("one", 1, "GLACIER_IR")).isEqualTo(COLD);
   }
 }

@@ -80,7 +80,7 @@ public final class Packer {
    * Writes the collected extents, and forgets them also if that fails. Extents that are unreadable
    * or no longer referenced stay where they are.
    *
-   * @param mustMove selects the stripes that are worth a new pack without any other stripe
+   * @param mustMove selects the stripes that move even if the number of stripes does not fall
    */
   public void flush(Predicate<Extent> mustMove) throws IOException {
     var byPartition =
@@ -89,10 +89,11 @@ public final class Packer {
     sources.clear();
     bytes = 0;
     for (var some : byPartition.values()) {
-      var first = some.getFirst().extent;
-      if (mustMove.test(first)
-          || some.stream().anyMatch(other -> !other.extent.stripe().equals(first.stripe()))) {
-        for (var pack : split(inDiskOrder(some), stripes.packs().capacity(target))) {
+      var packs = split(inDiskOrder(some), stripes.packs().capacity(target));
+      if (some.stream().map(Source::extent).anyMatch(mustMove)
+          || packs.size()
+              < some.stream().map(source -> source.extent.stripe()).distinct().count()) {
+        for (var pack : packs) {
           write(pack);
         }
       }

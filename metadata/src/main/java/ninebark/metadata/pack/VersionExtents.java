@@ -3,12 +3,15 @@ package ninebark.metadata.pack;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import ninebark.erasure.Scheme;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidatePage;
 import ninebark.metadata.Query;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Extent;
 
 /** Finds the extents of versions, page by page, so that the largest object needs little memory. */
 public final class VersionExtents {
@@ -18,8 +21,28 @@ public final class VersionExtents {
 
   /** Receives a version's content, or one of its parts or annotations. */
   public interface Visitor {
-    void visit(Query.VersionName version, long partition, ExtentReference.ReferencedExtents row)
+    void visit(Query.VersionName version, Holder holder, ExtentReference.ReferencedExtents row)
         throws IOException;
+  }
+
+  /**
+   * The partition with a row.
+   *
+   * @param isShared true if copies reference the row too; they may belong to other classes
+   */
+  public record Holder(long partition, boolean isShared) {
+    /** Returns true if another scheme could make the data of a copy less durable than its class. */
+    public boolean forbids(ClusterMap map, Extent extent, Scheme scheme) {
+      return isShared
+          && map.group(extent.group())
+              .filter(group -> isWeaker(scheme, group.scheme()))
+              .isPresent();
+    }
+  }
+
+  /** Returns true if a scheme survives fewer failures, or as many among more disks. */
+  public static boolean isWeaker(Scheme scheme, Scheme other) {
+    return scheme.m() < other.m() || (scheme.m() == other.m() && scheme.k() > other.k());
   }
 
   /**
@@ -34,7 +57,10 @@ public final class VersionExtents {
       var page = index.query(new Query.ReadReferences(bucket, asked, firstPart));
       for (int i = 0; i < page.references().size(); i++) {
         for (var row : page.references().get(i)) {
-          visitor.visit(asked.get(i), page.partition(), row);
+          visitor.visit(
+              asked.get(i),
+              new Holder(page.partition(), page.shared().contains(row.reference())),
+              row);
         }
       }
       at += page.references().size() - (page.nextPart().isPresent() ? 1 : 0);

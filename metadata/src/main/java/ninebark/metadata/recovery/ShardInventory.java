@@ -55,7 +55,7 @@ final class ShardInventory {
       return shards.size() >= extent.storedDataShardCount();
     }
 
-    /** Returns the id that tells when and by which writer the data was uploaded. */
+    /** Returns the id that shows when and by which writer the data was uploaded. */
     StripeId uploadId() {
       return extent.isPacked() ? extent.encryptionId() : extent.stripe();
     }

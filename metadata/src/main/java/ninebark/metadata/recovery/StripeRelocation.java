@@ -19,6 +19,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.Reply;
+import ninebark.metadata.pack.VersionExtents;
 import ninebark.metadata.recovery.ShardInventory.Stripe;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -98,6 +99,7 @@ final class StripeRelocation {
   long relocateStripes(ClusterMap map, Collection<Stripe> found, List<Stripe> members)
       throws IOException {
     var copies = newest(map, found, extent -> extent.stripe().serial());
+    var readable = newest(map, found, Extent::stripe).keySet();
     var packed = newest(map, members, Extent::encryptionId);
     long count = 0;
     var from = Optional.of(ReferencePosition.START);
@@ -111,6 +113,8 @@ final class StripeRelocation {
           member
               .or(() -> Optional.ofNullable(copies.get(old.stripe().serial())))
               .filter(moved -> moved.stripe().compareTo(old.stripe()) > 0)
+              // A copy in another class has the same id of its encryption.
+              .filter(moved -> !readable.contains(old.stripe()) || !isWeaker(map, moved, old))
               .ifPresent(
                   moved ->
                       moves.add(
@@ -141,6 +145,12 @@ final class StripeRelocation {
                 !referencedMembers.contains(member.uploadId())
                     && member.extent().equals(packed.get(member.uploadId())))
         .toList();
+  }
+
+  private static boolean isWeaker(ClusterMap map, Extent one, Extent other) {
+    return VersionExtents.isWeaker(
+        map.group(one.group()).orElseThrow().scheme(),
+        map.group(other.group()).orElseThrow().scheme());
   }
 
   private static <K> Map<K, Extent> newest(

@@ -1,8 +1,10 @@
 package ninebark.metadata.state;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import ninebark.metadata.Content;
 import ninebark.metadata.ExtentReference;
@@ -24,6 +26,7 @@ final class VersionReferenceWalk {
   private final Rows rows;
   private final List<List<ReferencedExtents>> references = new ArrayList<>();
   private Optional<Integer> nextPart = Optional.empty();
+  private final Set<ExtentReference> shared = new HashSet<>();
   private int extentCount;
 
   VersionReferenceWalk(Rows rows) {
@@ -43,7 +46,7 @@ final class VersionReferenceWalk {
       references.add(new ArrayList<>());
       lookup.apply(version).ifPresent(row -> addVersion(row, isFirst ? read.firstPart() : 0));
     }
-    return new Query.VersionReferences(bounds.number(), references, nextPart);
+    return new Query.VersionReferences(bounds.number(), references, shared, nextPart);
   }
 
   private void addVersion(ObjectRow object, int firstPart) {
@@ -60,6 +63,9 @@ final class VersionReferenceWalk {
         // It has no extents.
       }
       case ObjectRow.Place.Striped(long number) -> {
+        if (rows.get(Family.CONTENTS, RowKeys.contentShares(number)).isPresent()) {
+          shared.add(new ExtentReference.ContentReference(number));
+        }
         var key = RowKeys.content(number);
         rows.get(Family.CONTENTS, key)
             .ifPresent(
@@ -73,6 +79,8 @@ final class VersionReferenceWalk {
   }
 
   private void addParts(long content, int firstPart) {
+    boolean isShared =
+        GarbageQueue.PartsHead.read(rows, content).filter(head -> head.shared() > 0).isPresent();
     try (var walk =
         rows.scan(
             Family.PARTS,
@@ -85,9 +93,11 @@ final class VersionReferenceWalk {
           nextPart = Optional.of(number);
           return;
         }
-        add(
-            new ExtentReference.PartReference(content, number),
-            PartRow.decode(row.key(), row.value()).content());
+        var part = new ExtentReference.PartReference(content, number);
+        if (isShared) {
+          shared.add(part);
+        }
+        add(part, PartRow.decode(row.key(), row.value()).content());
       }
     }
   }

@@ -197,6 +197,10 @@ enum FindingText {
       Level.WARNING,
       "scrubbing is late: some data was not read for {20 d}",
       "see which disks: 'ninebark scrub status'"),
+  REENCODING_FAILS(
+      Level.WARNING,
+      "{12} versions could not be re-encoded, and may have fewer nines than their class",
+      "see the log for the reason, then run 'ninebark reencode all'"),
   LIFECYCLE_LATE(
       Level.WARNING,
       "lifecycle actions are late by {3 d}",

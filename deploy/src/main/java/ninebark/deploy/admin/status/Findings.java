@@ -556,6 +556,10 @@ final class Findings {
         .filter(age -> age.compareTo(work.scrubInterval().multipliedBy(2)) > 0)
         .ifPresent(age -> report(FindingText.SCRUB_LATE, Amounts.span(age)));
     work.slowScrub().ifPresent(pass -> report(FindingText.SCRUB_TOO_SLOW, Amounts.span(pass)));
+    work.dailyReencoding()
+        .map(run -> run.counts().failed())
+        .filter(count -> count > 0)
+        .ifPresent(count -> report(FindingText.REENCODING_FAILS, count));
     if (work.overdue().compareTo(LIFECYCLE_LATE) > 0) {
       report(FindingText.LIFECYCLE_LATE, Amounts.span(work.overdue()));
     }
