@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Random;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
@@ -135,6 +136,22 @@ class PackedDisksTest {
                 .allMatch(share -> share > 0.8 && share < 1.2);
           });
       objects.check(s3);
+    }
+  }
+
+  @Test
+  void a_download_goes_on_when_its_object_is_packed_and_the_old_stripes_are_erased()
+      throws Exception {
+    try (var store = start(disks(4) + NO_GRACE);
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+      objects.put(s3, 32 << 20);
+      try (var download = s3.getObject(r -> r.bucket(StoredObjects.BUCKET).key("key-0"))) {
+        store.reencode("STANDARD");
+        Await.await(TIMEOUT, () -> store.pages().metric("ninebark_gc_garbage_stripes_total") >= 8);
+
+        assertThat(Arrays.equals(download.readAllBytes(), Bodies.of(0, 32 << 20))).isTrue();
+      }
     }
   }
 

@@ -11,7 +11,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
-import ninebark.gateway.s3.backend.ContentReader;
+import ninebark.gateway.s3.backend.ResumingReader;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.origin.ObjectFetcher;
 import ninebark.gateway.s3.parameter.LifecycleHeaders;
@@ -22,6 +22,7 @@ import ninebark.gateway.s3.parameter.ObjectHeaders;
 import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.gateway.s3.parameter.ReplicationStatus;
 import ninebark.gateway.s3.parameter.RequestedVersion;
+import ninebark.metadata.BucketId;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectInfo;
@@ -84,7 +85,13 @@ record GetObject(Backend backend, Optional<ObjectFetcher> fetcher, boolean inclu
     backend.readListener().onRead(request.bucket().id(), info);
     var keyed = ObjectEncryption.toRead(request, backend, info.headers()).apply(backend);
     return new S3Response(
-        range.status(), response.build(), body(keyed, found.content().orElseThrow(), range));
+        range.status(),
+        response.build(),
+        body(
+            keyed,
+            request.bucket().id(),
+            new Query.StoredObject(found.info, found.content.orElseThrow()),
+            range));
   }
 
   /**
@@ -128,8 +135,10 @@ record GetObject(Backend backend, Optional<ObjectFetcher> fetcher, boolean inclu
             Optional.empty());
   }
 
-  private static S3Response.Body body(Backend backend, Content content, SelectedRange range)
+  private static S3Response.Body body(
+      Backend backend, BucketId bucket, Query.StoredObject object, SelectedRange range)
       throws IOException {
+    var content = object.content();
     if (range.length() == 0) {
       return new S3Response.Body.Buffered(new byte[0]);
     }
@@ -142,7 +151,8 @@ record GetObject(Backend backend, Optional<ObjectFetcher> fetcher, boolean inclu
     }
     return new S3Response.Body.Streamed(
         range.length(),
-        (offset, length) -> ContentReader.open(backend, content, range.first() + offset, length),
+        (offset, length) ->
+            new ResumingReader(backend, bucket, object, range.first() + offset, length),
         Optional.of(content));
   }
 

@@ -1,0 +1,80 @@
+package ninebark.gateway.s3.backend;
+
+import java.io.IOException;
+import java.util.Optional;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.Query;
+import ninebark.metadata.VersionSelector;
+import ninebark.storagenode.StripeReader;
+import ninebark.storagenode.UnreadableException;
+
+/**
+ * Reads a range of a version, and continues at its new place if its data was moved and erased
+ * meanwhile. Re-encoding and compaction do that to downloads that outlast the grace time. Threads:
+ * one.
+ */
+public final class ResumingReader implements StripeReader {
+  private final Backend backend;
+  private final BucketId bucket;
+  private final ObjectInfo version;
+  private final long end;
+  private StripeReader reader;
+  private long offset;
+
+  /** The offset at which {@link #reader} was opened. */
+  private long opened;
+
+  public ResumingReader(
+      Backend backend, BucketId bucket, Query.StoredObject object, long offset, long length)
+      throws IOException {
+    this.backend = backend;
+    this.bucket = bucket;
+    this.offset = offset;
+    version = object.info();
+    end = offset + length;
+    opened = offset;
+    reader = ContentReader.open(backend, object.content(), offset, length);
+  }
+
+  @Override
+  public Optional<Piece> next() throws IOException {
+    try {
+      var piece = reader.next();
+      if (piece.isPresent()) {
+        offset += piece.get().bytes().remaining();
+      }
+      return piece;
+    } catch (UnreadableException failure) {
+      if (offset == opened) {
+        throw failure;
+      }
+      var now =
+          backend
+              .query(
+                  new Query.ReadObject(
+                      bucket, version.key(), new VersionSelector.Exactly(version.version())))
+              .hit()
+              .filter(
+                  found ->
+                      found.info().etag().equals(version.etag())
+                          && found.info().lastModified().equals(version.lastModified()))
+              .orElseThrow(() -> failure);
+      var previous = reader;
+      reader = ContentReader.open(backend, now.content(), offset, end - offset);
+      opened = offset;
+      previous.close();
+      return next();
+    }
+  }
+
+  @Override
+  public void prefetch() {
+    reader.prefetch();
+  }
+
+  @Override
+  public void close() {
+    reader.close();
+  }
+}
