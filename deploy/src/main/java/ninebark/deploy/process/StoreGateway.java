@@ -112,13 +112,7 @@ final class StoreGateway {
                 clock,
                 meters));
     var identities = new IdentityTransfer(gateway.identities(), new SecretBox(data.rootKeys));
-    var source =
-        new ArchiveSource(
-            data.folder.cluster(),
-            data.index,
-            workers.stripes,
-            identities,
-            ArchiveSource.Selection.ALL);
+    var source = new ArchiveSource(data.folder.cluster(), data.index, workers.stripes, identities);
     backup =
         resources.add(
             new Backup(

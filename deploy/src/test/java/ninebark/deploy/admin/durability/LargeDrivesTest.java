@@ -97,7 +97,8 @@ class LargeDrivesTest {
   void eight_full_drives_of_16_tb_have_eleven_nines_and_the_view_shows_why() throws Exception {
     var map = drives(8, DeviceClass.HDD, 16);
     assertThat(filled(map, 100).view().text(false)).contains("16 TB at 60 MB/s (assumed)");
-    for (int rate : List.of(30, 60, 120)) {
+    // The model gave 25 MB/s beside clients, and 52 without.
+    for (int rate : List.of(25, 52, 120)) {
       measure(rate);
       assertThat(filled(map, 100).view().classes()).allMatch(one -> one.nines() >= 11);
     }

@@ -2,7 +2,6 @@ package ninebark.gateway.remote.archive;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.metadata.AnnotationInfo;
@@ -11,24 +10,10 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
-import ninebark.metadata.VersionState;
-import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 
 /** The store from which an archive is written. */
-public record ArchiveSource(
-    UUID store, Index index, Stripes stripes, IdentityTransfer identities, Selection selection) {
-  /** Chooses the content of an archive. */
-  public interface Selection {
-    Selection ALL = (_, _) -> true;
-
-    boolean includes(BucketId bucket, VersionState version) throws IOException;
-
-    /** Returns the place of an extent that the provider has already; empty to upload it. */
-    default Optional<PackRange> find(Extent extent) {
-      return Optional.empty();
-    }
-  }
+public record ArchiveSource(UUID store, Index index, Stripes stripes, IdentityTransfer identities) {
 
   List<AnnotationInfo> annotations(BucketId bucket, ObjectInfo of) throws IOException {
     if (of.annotationCount() == 0) {

@@ -172,10 +172,8 @@ final class ChangedKeys {
     long bytes = 0;
     while (stored.nextKey().filter(key::equals).isPresent()) {
       var version = stored.page.removeFirst();
-      if (source.selection().includes(stored.bucket, version)) {
-        difference += digest(stored.bucket, version);
-        bytes += version.object().map(ObjectInfo::length).orElse(0L);
-      }
+      difference += digest(stored.bucket, version);
+      bytes += version.object().map(ObjectInfo::length).orElse(0L);
     }
     boolean isRetired = false;
     while (archived.peek().filter(entry -> entry.key().equals(key)).isPresent()) {

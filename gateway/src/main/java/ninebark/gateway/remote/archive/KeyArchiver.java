@@ -139,7 +139,7 @@ final class KeyArchiver {
     var selector = new VersionSelector.Exactly(id);
     var found = source.index().query(new Query.ReadObject(bucket, name, selector));
     var state = VersionState.of(name, found.map(Query.StoredObject::info));
-    if (state.isEmpty() || !source.selection().includes(bucket, state.get())) {
+    if (state.isEmpty()) {
       return;
     }
     if (found.hit().isEmpty()) {
@@ -216,8 +216,7 @@ final class KeyArchiver {
       }
       case Content.Striped(var extents) -> {
         for (var extent : extents) {
-          var range =
-              source.selection().find(extent).orElse(known.get(extent.encryptionId().toString()));
+          var range = known.get(extent.encryptionId().toString());
           members.add(
               new Member(
                   range == null ? packs.add(read(extent)) : range,

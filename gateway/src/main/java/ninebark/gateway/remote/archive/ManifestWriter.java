@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,7 +17,6 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.DocumentName;
-import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.DataCipher;
@@ -30,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * Brings an archive up to date, one manifest at a time. Packs come first and the manifest last, so
  * a crash leaves only unreferenced packs.
  *
- * <p>Threads: one. Invariant: a manifest references only its new packs, those of its predecessor,
- * and those of the {@link ArchiveSource.Selection}.
+ * <p>Threads: one. Invariant: a manifest references only its new packs and those of its
+ * predecessor.
  */
 public final class ManifestWriter {
   private static final Logger LOG = LoggerFactory.getLogger(ManifestWriter.class);
@@ -44,7 +42,7 @@ public final class ManifestWriter {
   private final ArchiveSource source;
   private final Provider provider;
   private final DataCipher cipher;
-  private final NavigableSet<CatalogKey> touched = new TreeSet<>();
+
   private Optional<Manifest> head;
 
   /** The settings of the head; empty if all of them must be written. */
@@ -64,11 +62,6 @@ public final class ManifestWriter {
     this.provider = provider;
     this.cipher = cipher;
     this.head = head;
-  }
-
-  /** Archives a key with the next manifest, although no change feed names it. */
-  public void touch(BucketId bucket, ObjectKey key) {
-    touched.add(new CatalogKey(bucket.value(), key.value()));
   }
 
   /** Archives the members of these packs again, so that later manifests do not need the packs. */
@@ -207,7 +200,7 @@ public final class ManifestWriter {
                             new IOException(
                                 "the provider does not return the manifest that it has just accepted")));
       }
-      touched.clear();
+
       needsScan = false;
       needsRepair = hasDamage;
       hasMore =
@@ -273,8 +266,7 @@ public final class ManifestWriter {
       for (var bucket : buckets) {
         long id = bucket.id().value();
         var before = head.map(last -> last.progress().get(id)).orElse(BucketProgress.NEW);
-        var keys =
-            new TreeSet<>(touched.subSet(new CatalogKey(id, ""), new CatalogKey(id + 1, "")));
+        var keys = new TreeSet<CatalogKey>();
         var after =
             changes.collect(
                 bucket.id(),

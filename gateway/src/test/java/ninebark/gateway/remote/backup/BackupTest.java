@@ -96,12 +96,7 @@ class BackupTest {
   private void restart() {
     writer =
         new BackupWriter(
-            new ArchiveSource(
-                new UUID(0, 1),
-                store.index(),
-                stripes,
-                store.identities(),
-                ArchiveSource.Selection.ALL),
+            new ArchiveSource(new UUID(0, 1), store.index(), stripes, store.identities()),
             state,
             provider);
   }
