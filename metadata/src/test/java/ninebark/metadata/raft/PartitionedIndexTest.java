@@ -1283,7 +1283,8 @@ class PartitionedIndexTest {
     var _ = run.splitAt(run.buckets.getFirst(), KEYS / 2);
     for (var sample : RecordSamples.of(Query.class)) {
       var query = (Query<?>) sample;
-      if (query instanceof Query.ReadVersions read && read.versions().isEmpty()) {
+      if ((query instanceof Query.ReadVersions read && read.versions().isEmpty())
+          || (query instanceof Query.ReadReferences rows && rows.versions().isEmpty())) {
         continue;
       }
       switch (QueryScope.of(query)) {
