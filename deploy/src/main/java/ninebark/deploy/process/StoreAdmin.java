@@ -60,6 +60,7 @@ import ninebark.metadata.AllBuckets;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
+import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
@@ -150,7 +151,7 @@ final class StoreAdmin {
                 clock,
                 data.folder.root())
             .endpoints());
-    var order = workers.transitions.classOrder();
+    Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
     endpoints.putAll(
         ExplainEndpoints.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));

@@ -259,7 +259,7 @@ final class StoreWorkers {
     return new TransitionWorker(
         data.index,
         stripes,
-        data.classes.longTermKinds(),
+        data.classes::longTermKinds,
         data.map,
         this::newContentId,
         scrubber::clientsAreBusy,

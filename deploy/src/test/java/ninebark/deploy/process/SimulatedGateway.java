@@ -260,7 +260,7 @@ public final class SimulatedGateway {
         new TransitionWorker(
             index,
             stripes,
-            classes.longTermKinds(),
+            classes::longTermKinds,
             map,
             () -> random().nextLong() & Long.MAX_VALUE,
             scrubber::clientsAreBusy,

@@ -204,7 +204,7 @@ class ConfigurationsTest {
   @CsvSource({
     "varies_by_storage_class,200,varies_by_storage_class",
     "all_storage_classes_128K,200,all_storage_classes_128K",
-    "'',200,all_storage_classes_128K",
+    "'',200,''",
     "some,400 InvalidRequest,''"
   })
   void the_default_minimum_object_size_is_stored_with_the_rules(
@@ -270,5 +270,21 @@ class ConfigurationsTest {
     assertThat(http.put(target, "<Other/>").outcome()).isEqualTo("400 MalformedXML");
     assertThat(http.put(target, "<" + root + ">on</" + root + ">").outcome())
         .isEqualTo("400 MalformedXML");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "REDUCED_REDUNDANCY,200",
+    "STANDARD,200",
+    "CELLAR,400 InvalidStorageClass",
+    "ONEZONE_IA,400 InvalidStorageClass"
+  })
+  void a_transition_needs_a_class_that_the_store_provides(String name, String outcome) {
+    var transition =
+        "<Transition><Days>0</Days><StorageClass>" + name + "</StorageClass></Transition>";
+    assertThat(
+            http.put("/" + BUCKET + "?lifecycle", RULE.replace("</Rule>", transition + "</Rule>"))
+                .outcome())
+        .isEqualTo(outcome);
   }
 }

@@ -191,8 +191,9 @@ final class LifecyclePass {
   private List<Task> dueVersions(List<LifecycleCandidate> page, Instant now) throws IOException {
     var backlog = ReplicationBacklog.read(index, bucket, ChangeFeed::isReplication);
     var tasks = new ArrayList<Task>();
+    var classes = transitions.classOrder();
     for (var version : page) {
-      switch (rules.evaluate(version, transitions.classOrder(), config.day(), now)) {
+      switch (rules.evaluate(version, classes, config.day(), now)) {
         case LifecycleDecision.Keep(var _) -> {}
         case LifecycleDecision.Act(var due) -> {
           var name = new Query.VersionName(version.key(), version.version());

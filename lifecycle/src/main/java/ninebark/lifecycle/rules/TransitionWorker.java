@@ -87,7 +87,7 @@ public final class TransitionWorker {
 
   private final Index index;
   private final Stripes stripes;
-  private final Map<String, StripeKind> kinds;
+  private final Supplier<Map<String, StripeKind>> kinds;
   private final Supplier<ClusterMap> map;
   private final LongSupplier contentIds;
   private final int concurrency;
@@ -105,7 +105,7 @@ public final class TransitionWorker {
   private record VersionKey(BucketId bucket, ObjectKey key, VersionId version) {}
 
   /**
-   * @param kinds stripe kinds of the available storage classes
+   * @param kinds returns the stripe kinds of the storage classes that are available now
    * @param map returns the cluster map, which assigns placement groups to stripe kinds
    * @param contentIds random 63-bit numbers
    * @param isBusy returns true while most of the capacity is needed for clients
@@ -113,14 +113,14 @@ public final class TransitionWorker {
   public TransitionWorker(
       Index index,
       Stripes stripes,
-      Map<String, StripeKind> kinds,
+      Supplier<Map<String, StripeKind>> kinds,
       Supplier<ClusterMap> map,
       LongSupplier contentIds,
       BooleanSupplier isBusy,
       LifecycleConfig config) {
     this.index = index;
     this.stripes = stripes;
-    this.kinds = Map.copyOf(kinds);
+    this.kinds = kinds;
     this.map = map;
     this.contentIds = contentIds;
     concurrency = config.internal().transitionsAtOnce();
@@ -131,17 +131,17 @@ public final class TransitionWorker {
 
   /** Returns the encodings of all classes, as text that changes with them. */
   String encoding() {
-    return new TreeMap<>(kinds).toString();
+    return new TreeMap<>(kinds.get()).toString();
   }
 
   /** Starts a batch of a re-encoding. */
   ReencodingBatch batch(Bucket bucket, Reencoding run) {
-    return new ReencodingBatch(index, stripes, kinds, map.get(), this, bucket, run);
+    return new ReencodingBatch(index, stripes, kinds.get(), map.get(), this, bucket, run);
   }
 
   /** Returns the available storage classes in their order. */
   public ClassOrder classOrder() {
-    return new ClassOrder(kinds.keySet());
+    return new ClassOrder(kinds.get().keySet());
   }
 
   /**
@@ -250,7 +250,7 @@ public final class TransitionWorker {
   }
 
   private StripeKind kind(String storageClass) throws IOException {
-    var kind = kinds.get(storageClass);
+    var kind = kinds.get().get(storageClass);
     if (kind == null) {
       throw new IOException("storage class " + storageClass + ": not available");
     }

@@ -135,7 +135,7 @@ class LifecycleWorkerTest {
     var stripes = new MemoryStripes(700);
     var nowhere =
         new TransitionWorker(
-            through, stripes, Map.of(), stripes::map, () -> 1, () -> false, CONFIG);
+            through, stripes, () -> Map.of(), stripes::map, () -> 1, () -> false, CONFIG);
     return new LifecycleWorker(through, source, nowhere, () -> now, CONFIG, meters);
   }
 

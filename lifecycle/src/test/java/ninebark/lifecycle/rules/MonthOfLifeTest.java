@@ -590,7 +590,7 @@ class MonthOfLifeTest {
   private LifecycleWorker worker(Index through, int page) {
     var transitions =
         new TransitionWorker(
-            through, stripes, KINDS, stripes::map, () -> ++serial, () -> false, config(page));
+            through, stripes, () -> KINDS, stripes::map, () -> ++serial, () -> false, config(page));
     return new LifecycleWorker(
         through, source, transitions, () -> now, config(page), new SimpleMeterRegistry());
   }

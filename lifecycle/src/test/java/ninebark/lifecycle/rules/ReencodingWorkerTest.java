@@ -109,7 +109,7 @@ class ReencodingWorkerTest {
         new TransitionWorker(
             index,
             stripes,
-            Map.of("STANDARD", StripeKind.of(NEW), "GLACIER_IR", StripeKind.of(COLD)),
+            () -> Map.of("STANDARD", StripeKind.of(NEW), "GLACIER_IR", StripeKind.of(COLD)),
             stripes::map,
             () -> ++serial,
             () -> false,

@@ -99,7 +99,7 @@ class TransitionWorkerTest {
     return new TransitionWorker(
         through,
         stripes,
-        Map.of("STANDARD", StripeKind.of(WARM), "GLACIER_IR", StripeKind.of(COLD)),
+        () -> Map.of("STANDARD", StripeKind.of(WARM), "GLACIER_IR", StripeKind.of(COLD)),
         stripes::map,
         () -> 99,
         () -> false,

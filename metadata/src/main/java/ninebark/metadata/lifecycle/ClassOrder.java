@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The storage classes that lifecycle rules can use, in S3's order. Versions only move to cheaper
- * classes. A class that S3 does not know ranks first, with STANDARD.
+ * The storage classes that lifecycle rules can use. Among S3's colder classes, versions only move
+ * in S3's order. STANDARD and the classes that S3 does not know have no fixed place: see {@link
+ * TransitionSchedule}.
  *
  * @param available the classes that can store data now
  * @see <a
@@ -16,9 +17,10 @@ public record ClassOrder(Set<String> available) {
   /** No classes, so no version moves. */
   public static final ClassOrder NONE = new ClassOrder(Set.of());
 
+  static final String STANDARD = "STANDARD";
+
   private static final List<String> DESCENDING_COST =
       List.of(
-          "STANDARD",
           "STANDARD_IA",
           "INTELLIGENT_TIERING",
           "ONEZONE_IA",
@@ -30,12 +32,13 @@ public record ClassOrder(Set<String> available) {
     available = Set.copyOf(available);
   }
 
+  /** Returns a number that grows with the coldness of a class. */
   static int rank(String storageClass) {
-    return Math.max(0, DESCENDING_COST.indexOf(storageClass));
+    return storageClass.equals(STANDARD) ? 0 : DESCENDING_COST.indexOf(storageClass) + 2;
   }
 
   /** Returns true if versions can move between these classes. */
-  boolean allows(String from, String to) {
-    return available.contains(to) && rank(to) > rank(from);
+  static boolean allows(String from, String to) {
+    return DESCENDING_COST.contains(to) ? rank(to) > rank(from) : !to.equals(from);
   }
 }

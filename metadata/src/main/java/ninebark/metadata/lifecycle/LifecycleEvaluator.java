@@ -30,7 +30,7 @@ import ninebark.metadata.lifecycle.LifecycleRules.SmallObjects;
  * Evaluates the lifecycle rules of one bucket for versions and uploads. If several rules delete a
  * version, the earliest applies, and of those at the same time the first in the document. A version
  * that is due for deletion is not moved. A version that is due for several classes moves directly
- * to the cheapest. Pure.
+ * to the last of them. Pure.
  *
  * @see <a
  *     href="https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-configuration-examples.html">
@@ -39,7 +39,7 @@ import ninebark.metadata.lifecycle.LifecycleRules.SmallObjects;
 public final class LifecycleEvaluator {
   private static final Comparator<DueAction> BY_TIME = Comparator.comparing(DueAction::at);
 
-  /** Smaller objects are not moved unless the rule contains a size filter. */
+  /** AWS's minimum size for transitions: see {@link SmallObjects}. */
   private static final long SMALL_BYTES = 128 << 10;
 
   private static final Set<String> CLASSES_WITH_SMALL_OBJECTS = Set.of("GLACIER", "DEEP_ARCHIVE");
@@ -267,9 +267,6 @@ public final class LifecycleEvaluator {
     return Optional.empty();
   }
 
-  /**
-   * Returns the next transition: the cheapest class of those that are due, or else the earliest.
-   */
   private Optional<DueAction> transition(
       LifecycleCandidate version, ClassOrder classes, DayLength day, Instant now) {
     if (!(version.kind() instanceof Kind.Stored stored)) {
@@ -281,37 +278,17 @@ public final class LifecycleEvaluator {
               candidateTransitions(version.key(), version.created(), stored, day);
           case Status.Noncurrent status -> candidateTransitions(version.key(), status, stored, day);
         };
-    Optional<CandidateTransition> best = Optional.empty();
-    for (var move : candidates) {
-      if (classes.allows(stored.storageClass(), move.action().storageClass())
-          && (best.isEmpty() || move.isBefore(best.get(), now))) {
-        best = Optional.of(move);
-      }
-    }
-    return best.map(CandidateTransition::due);
+    return TransitionSchedule.next(candidates, stored.storageClass(), classes, now);
   }
 
-  private record CandidateTransition(Instant at, String rule, Action.Transition action) {
-    boolean isBefore(CandidateTransition other, Instant now) {
-      boolean bothAreDue = !at.isAfter(now) && !other.at.isAfter(now);
-      boolean isCheaper =
-          ClassOrder.rank(action.storageClass()) > ClassOrder.rank(other.action.storageClass());
-      return (bothAreDue || at.equals(other.at)) ? isCheaper : at.isBefore(other.at);
-    }
-
-    DueAction due() {
-      return new DueAction(at, rule, action);
-    }
-  }
-
-  private List<CandidateTransition> candidateTransitions(
+  private List<TransitionSchedule.Step> candidateTransitions(
       ObjectKey key, Instant created, Kind.Stored stored, DayLength day) {
-    var candidates = new ArrayList<CandidateTransition>();
+    var candidates = new ArrayList<TransitionSchedule.Step>();
     for (var entry : transitions) {
       var target = entry.action().storageClass();
       if (matches(entry.filter(), key) && canTransition(entry.filter(), stored, target)) {
         candidates.add(
-            new CandidateTransition(
+            new TransitionSchedule.Step(
                 at(entry.action().when(), created, day),
                 entry.rule(),
                 new Action.Transition(target, 0)));
@@ -320,9 +297,9 @@ public final class LifecycleEvaluator {
     return candidates;
   }
 
-  private List<CandidateTransition> candidateTransitions(
+  private List<TransitionSchedule.Step> candidateTransitions(
       ObjectKey key, Status.Noncurrent status, Kind.Stored stored, DayLength day) {
-    var candidates = new ArrayList<CandidateTransition>();
+    var candidates = new ArrayList<TransitionSchedule.Step>();
     for (var entry : noncurrentTransitions) {
       var target = entry.action().storageClass();
       int keep = entry.action().keepNewest().orElse(0);
@@ -330,7 +307,7 @@ public final class LifecycleEvaluator {
           && matches(entry.filter(), key)
           && canTransition(entry.filter(), stored, target)) {
         candidates.add(
-            new CandidateTransition(
+            new TransitionSchedule.Step(
                 day.after(status.noncurrentSince(), entry.action().days()),
                 entry.rule(),
                 new Action.Transition(target, keep)));
@@ -344,8 +321,11 @@ public final class LifecycleEvaluator {
     boolean isLarge =
         namesSize
             || stored.length() >= SMALL_BYTES
-            || (smallObjects == SmallObjects.VARIES_BY_STORAGE_CLASS
-                && CLASSES_WITH_SMALL_OBJECTS.contains(target));
+            || switch (smallObjects) {
+              case ANY_SIZE -> true;
+              case ALL_STORAGE_CLASSES_128K -> false;
+              case VARIES_BY_STORAGE_CLASS -> CLASSES_WITH_SMALL_OBJECTS.contains(target);
+            };
     return isLarge && matches(filter, stored.length(), stored.tags());
   }
 

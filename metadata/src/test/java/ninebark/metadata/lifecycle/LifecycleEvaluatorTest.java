@@ -518,4 +518,57 @@ class LifecycleEvaluatorTest {
         .contains(new DueAction(DAY.after(since, 3), "old", new Action.Transition("GLACIER", 2)));
     assertThat(next(book(rule), in("STANDARD", LARGE))).isEmpty();
   }
+
+  private static final List<String> MIXED =
+      List.of("STANDARD", "WARM", "COLD", "STANDARD_IA", "GLACIER");
+
+  /** Returns the classes that a version of one byte passes, with several passes a day. */
+  private static List<String> journey(String first, LifecycleRule... rules) {
+    var evaluator =
+        new LifecycleEvaluator(new LifecycleRules(List.of(rules), SmallObjects.ANY_SIZE));
+    var classes = new ClassOrder(Set.copyOf(MIXED));
+    var passed = new ArrayList<>(List.of(first));
+    for (int pass = 0; pass < 40; pass++) {
+      if (evaluator.evaluate(in(passed.getLast(), 1), classes, DAY, DAY.after(CREATED, pass / 4))
+          instanceof LifecycleDecision.Act(var due)) {
+        passed.add(((Action.Transition) due.action()).storageClass());
+      }
+    }
+    return passed;
+  }
+
+  @Test
+  void own_classes_follow_each_other_by_their_days() {
+    var warm = moving("w", Filter.ALL, 0, "WARM");
+    var cold = moving("c", Filter.ALL, 3, "COLD");
+    assertThat(journey("STANDARD", cold, warm)).containsExactly("STANDARD", "WARM", "COLD");
+    assertThat(journey("COLD", cold, warm)).containsExactly("COLD");
+    assertThat(journey("GONE", warm, moving("g", Filter.ALL, 3, "GONE"))).containsExactly("GONE");
+    assertThat(journey("GLACIER", cold)).containsExactly("GLACIER", "COLD");
+  }
+
+  @Test
+  void a_rule_brings_versions_back_to_standard() {
+    var back = moving("b", Filter.ALL, 5, "STANDARD");
+    assertThat(journey("GLACIER", back)).containsExactly("GLACIER", "STANDARD");
+    assertThat(journey("STANDARD", back, moving("c", Filter.ALL, 1, "COLD")))
+        .containsExactly("STANDARD", "COLD", "STANDARD");
+  }
+
+  @Provide
+  Arbitrary<List<LifecycleRule>> moves() {
+    return Combinators.combine(Arbitraries.integers().between(0, 6), Arbitraries.of(MIXED))
+        .as((days, target) -> moving("r", Filter.ALL, days, target))
+        .list()
+        .ofMaxSize(8);
+  }
+
+  @Property(tries = 500)
+  void no_rules_move_a_version_in_circles(@ForAll("moves") List<LifecycleRule> rules) {
+    for (var first : MIXED) {
+      var passed = journey(first, rules.toArray(LifecycleRule[]::new));
+      assertThat(passed).hasSizeLessThanOrEqualTo(rules.size() + 1);
+      assertThat(passed).filteredOn(name -> !name.equals("STANDARD")).doesNotHaveDuplicates();
+    }
+  }
 }

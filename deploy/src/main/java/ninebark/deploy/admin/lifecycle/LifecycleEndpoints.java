@@ -5,7 +5,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.protocol.document.LifecycleDocument;
 import ninebark.gateway.services.admin.AdminAction;
@@ -21,7 +21,6 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.lifecycle.LifecycleEvaluator;
-import ninebark.metadata.lifecycle.LifecycleRule;
 import ninebark.metadata.lifecycle.LifecycleRules;
 import ninebark.metadata.lifecycle.TieringEvaluator;
 
@@ -37,7 +36,7 @@ import ninebark.metadata.lifecycle.TieringEvaluator;
 public record LifecycleEndpoints(
     Index index,
     DocumentRules rules,
-    ClassOrder classOrder,
+    Supplier<ClassOrder> classOrder,
     LifecycleConfig config,
     InstantSource clock) {
   static final String STATUS = "/lifecycle";
@@ -106,7 +105,7 @@ public record LifecycleEndpoints(
             index,
             bucket.id(),
             new LifecycleEvaluator(document, tiers),
-            classOrder,
+            classOrder.get(),
             config,
             clock.instant());
     return Response.json(PreviewView.of(bucket, forecast, unavailableClasses(document)));
@@ -114,16 +113,7 @@ public record LifecycleEndpoints(
 
   /** Returns the classes that enabled rules name and this store does not have. */
   private List<String> unavailableClasses(LifecycleRules document) {
-    return document.rules().stream()
-        .filter(LifecycleRule::enabled)
-        .flatMap(
-            rule ->
-                Stream.concat(
-                    rule.transitions().stream().map(LifecycleRule.Transition::storageClass),
-                    rule.noncurrentTransitions().stream()
-                        .map(LifecycleRule.NoncurrentTransition::storageClass)))
-        .filter(name -> !classOrder.available().contains(name))
-        .distinct()
-        .toList();
+    var available = classOrder.get().available();
+    return document.targetClasses().stream().filter(name -> !available.contains(name)).toList();
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.Supplier;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
@@ -20,7 +21,11 @@ import ninebark.metadata.lifecycle.LifecycleDecision;
 
 /** Finds the next lifecycle action on one version of an object. Threads: safe. */
 public record NextAction(
-    Index index, DocumentRules rules, ClassOrder classOrder, DayLength day, InstantSource clock) {
+    Index index,
+    DocumentRules rules,
+    Supplier<ClassOrder> classOrder,
+    DayLength day,
+    InstantSource clock) {
   private static final int PAGE = 1_000;
 
   public record Planned(String action, Instant at, String rule) {}
@@ -47,7 +52,7 @@ public record NextAction(
     return find(bucket, key, version)
         .<DueAction>flatMap(
             found ->
-                switch (evaluator.get().evaluate(found, classOrder, day, clock.instant())) {
+                switch (evaluator.get().evaluate(found, classOrder.get(), day, clock.instant())) {
                   case LifecycleDecision.Act(var due) -> Optional.of(due);
                   case LifecycleDecision.Keep(var until) -> until;
                 })

@@ -59,11 +59,7 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
   private static final int MAX_ID_CHARS = 255;
   private static final int MAX_PREFIX_CHARS = 1_024;
   private static final int MAX_NEWER_VERSIONS = 100;
-  private static final int INFREQUENT_ACCESS_DAYS = 30;
-
-  private static final String[] CLASSES = {
-    "GLACIER", "STANDARD_IA", "ONEZONE_IA", "INTELLIGENT_TIERING", "DEEP_ARCHIVE", "GLACIER_IR"
-  };
+  private static final int MAX_TRANSITIONS = 16;
 
   static final XmlShape TAG = elements(required("Key", someText()), required("Value", anyText()));
   private static final XmlShape SHAPE =
@@ -99,11 +95,11 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
                   many(
                       "Transition",
                       0,
-                      CLASSES.length,
+                      MAX_TRANSITIONS,
                       elements(
                           optional("Date", moment()),
                           optional("Days", wholeNumber()),
-                          required("StorageClass", oneOf(CLASSES)))),
+                          required("StorageClass", someText()))),
                   optional(
                       "NoncurrentVersionExpiration",
                       elements(
@@ -112,35 +108,36 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
                   many(
                       "NoncurrentVersionTransition",
                       0,
-                      CLASSES.length,
+                      MAX_TRANSITIONS,
                       elements(
-                          required("NoncurrentDays", wholeNumber()),
+                          optional("NoncurrentDays", wholeNumber()),
                           optional("NewerNoncurrentVersions", wholeNumber()),
-                          required("StorageClass", oneOf(CLASSES)))),
+                          required("StorageClass", someText()))),
                   optional(
                       "AbortIncompleteMultipartUpload",
                       elements(required("DaysAfterInitiation", wholeNumber()))))));
 
   public static LifecycleDocument of(Optional<String> header, String xml) {
     return new LifecycleDocument(
-        header.map(LifecycleDocument::smallObjects).orElse(SmallObjects.ALL_STORAGE_CLASSES_128K),
-        xml);
+        header.map(LifecycleDocument::smallObjects).orElse(SmallObjects.ANY_SIZE), xml);
   }
 
   public static LifecycleDocument of(String text) {
     int line = text.indexOf('\n');
-    return new LifecycleDocument(
-        smallObjects(text.substring(0, Math.max(0, line))), text.substring(line + 1));
+    return of(
+        line > 0 ? Optional.of(text.substring(0, line)) : Optional.empty(),
+        text.substring(line + 1));
   }
 
   public String text() {
-    return header() + "\n" + xml;
+    return header().orElse("") + "\n" + xml;
   }
 
-  public String header() {
+  public Optional<String> header() {
     return switch (smallObjects) {
-      case ALL_STORAGE_CLASSES_128K -> "all_storage_classes_128K";
-      case VARIES_BY_STORAGE_CLASS -> "varies_by_storage_class";
+      case ANY_SIZE -> Optional.empty();
+      case ALL_STORAGE_CLASSES_128K -> Optional.of("all_storage_classes_128K");
+      case VARIES_BY_STORAGE_CLASS -> Optional.of("varies_by_storage_class");
     };
   }
 
@@ -354,26 +351,29 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
   private static Transition transition(XmlElement transition) {
     var storageClass = transition.required("StorageClass");
     var date = transition.optional("Date");
-    var days = transition.optional("Days");
-    if (date.isPresent() == days.isPresent()) {
+    if (date.isPresent() && transition.optional("Days").isPresent()) {
       throw S3Error.MALFORMED_XML.because("A Transition must have either a Date or Days.");
     }
     if (date.isPresent()) {
       return new Transition(new When.OnDate(midnight(date.get())), storageClass);
     }
-    int count = XmlValues.number(days.get()).orElseThrow();
+    return new Transition(new When.AfterDays(days(transition, "Days")), storageClass);
+  }
+
+  /** Returns the days of a transition. MinIO's clients leave out a 0. */
+  private static int days(XmlElement transition, String name) {
+    var text = transition.optional(name).orElse("0");
+    int count = XmlValues.number(text).orElseThrow();
     if (count < 0) {
       throw S3Error.invalidArgument(
-          "'Days' for Transition action must be nonnegative", "Days", days.get());
+          "'" + name + "' for " + transition.name() + " action must be nonnegative", name, text);
     }
-    checkMinimumDays("Days", "Transition", count, storageClass);
-    return new Transition(new When.AfterDays(count), storageClass);
+    return count;
   }
 
   private static NoncurrentTransition noncurrentTransition(XmlElement transition) {
     var storageClass = transition.required("StorageClass");
-    int days = positive(transition, "NoncurrentDays", "NoncurrentVersionTransition");
-    checkMinimumDays("NoncurrentDays", "NoncurrentVersionTransition", days, storageClass);
+    int days = days(transition, "NoncurrentDays");
     return new NoncurrentTransition(days, newerVersions(transition), storageClass);
   }
 
@@ -426,17 +426,6 @@ public record LifecycleDocument(SmallObjects smallObjects, String xml) {
       throw S3Error.invalidArgument("'Date' must be at midnight GMT", "Date", text);
     }
     return moment;
-  }
-
-  private static void checkMinimumDays(String name, String action, int days, String storageClass) {
-    boolean infrequent = storageClass.equals("STANDARD_IA") || storageClass.equals("ONEZONE_IA");
-    if (infrequent && days < INFREQUENT_ACCESS_DAYS) {
-      throw S3Error.invalidArgument(
-          "'%s' in %s action must be greater than or equal to %s for storageClass '%s'"
-              .formatted(name, action, INFREQUENT_ACCESS_DAYS, storageClass),
-          name,
-          Integer.toString(days));
-    }
   }
 
   private static void checkClasses(Filter filter, String action, List<String> classes) {

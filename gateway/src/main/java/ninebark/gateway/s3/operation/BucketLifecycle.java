@@ -31,7 +31,7 @@ record BucketLifecycle(Backend backend) {
         LifecycleDocument.of(
             request.headers().first(LifecycleDocument.SMALL_OBJECTS_HEADER),
             RequestDocument.text(request, backend));
-    var _ = document.rules();
+    document.rules().targetClasses().forEach(backend.storageClasses()::validated);
     if (BucketVersioning.hasMfaDelete(request)) {
       throw S3Error.INVALID_BUCKET_STATE.because(
           "A bucket with MFA delete cannot have a lifecycle configuration.");
@@ -45,6 +45,10 @@ record BucketLifecycle(Backend backend) {
   }
 
   private static Headers header(LifecycleDocument document) {
-    return Headers.builder().add(LifecycleDocument.SMALL_OBJECTS_HEADER, document.header()).build();
+    var headers = Headers.builder();
+    document
+        .header()
+        .ifPresent(value -> headers.add(LifecycleDocument.SMALL_OBJECTS_HEADER, value));
+    return headers.build();
   }
 }

@@ -2,7 +2,7 @@
 
 import {allOf, escapeXml, parse, parseWhole, tag, tagsOf, textTag as text, valueOf, xmlOfElement} from './api.js';
 
-export const CLASSES = ['STANDARD_IA', 'ONEZONE_IA', 'INTELLIGENT_TIERING', 'GLACIER_IR', 'GLACIER', 'DEEP_ARCHIVE'];
+export const CLASSES = ['STANDARD_IA', 'ONEZONE_IA', 'INTELLIGENT_TIERING', 'GLACIER_IR', 'GLACIER', 'DEEP_ARCHIVE', 'STANDARD'];
 
 /** A rule without actions. Texts of fields that are not set are empty. */
 export const emptyRule = () => ({
@@ -32,11 +32,11 @@ export function ruleOf(element) {
     smaller: valueOf(and, 'ObjectSizeLessThan'),
     expiration: allOf(element, 'Expiration').map(whenOf)[0] ?? '',
     removeMarkers: valueOf(element, 'Expiration/ExpiredObjectDeleteMarker') === 'true',
-    transitions: allOf(element, 'Transition').map(one => ({to: valueOf(one, 'StorageClass'), when: whenOf(one)})),
+    transitions: allOf(element, 'Transition').map(one => ({to: valueOf(one, 'StorageClass'), when: whenOf(one) || '0'})),
     oldDays: valueOf(element, 'NoncurrentVersionExpiration/NoncurrentDays'),
     oldKeep: valueOf(element, 'NoncurrentVersionExpiration/NewerNoncurrentVersions'),
     oldTransitions: allOf(element, 'NoncurrentVersionTransition').map(one => ({
-      to: valueOf(one, 'StorageClass'), when: valueOf(one, 'NoncurrentDays'), keep: valueOf(one, 'NewerNoncurrentVersions'),
+      to: valueOf(one, 'StorageClass'), when: valueOf(one, 'NoncurrentDays') || '0', keep: valueOf(one, 'NewerNoncurrentVersions'),
     })),
     abortDays: valueOf(element, 'AbortIncompleteMultipartUpload/DaysAfterInitiation'),
   };

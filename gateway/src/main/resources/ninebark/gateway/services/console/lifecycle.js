@@ -46,7 +46,8 @@ async function read(bucket) {
   try {
     const response = await s3(bucket, '', {query: {lifecycle: ''}});
     const text = await response.text();
-    return {text, rules: rulesOf(text), headers: {[SMALL_OBJECTS]: response.headers.get(SMALL_OBJECTS)}};
+    const minimum = response.headers.get(SMALL_OBJECTS);
+    return {text, rules: rulesOf(text), headers: minimum ? {[SMALL_OBJECTS]: minimum} : {}};
   } catch (error) {
     if (error.code === 'NoSuchLifecycleConfiguration') return {rules: [], headers: {}};
     throw error;
@@ -135,8 +136,8 @@ function When({label, value, onChange, required}) {
 function Transitions({label, items, onChange, isOld}) {
   const set = (index, field, value) => onChange(items.with(index, {...items[index], [field]: value}));
   return html`${items.map((one, index) => html`<div class="row" key=${index}>
-      <${Field} label=${label} as="select" value=${one.to} onChange=${event => set(index, 'to', event.target.value)}>${CLASSES.map(name => html`<option>${name}</option>`)}<//>
-      ${isOld ? html`<${Field} label="after days" type="number" min="1" required value=${one.when} onInput=${event => set(index, 'when', event.target.value)} />
+      <${Field} label=${label} list="classes" required spellcheck=${false} value=${one.to} onInput=${event => set(index, 'to', event.target.value)} />
+      ${isOld ? html`<${Field} label="after days" type="number" min="0" required value=${one.when} onInput=${event => set(index, 'when', event.target.value)} />
           <${Field} label="except the newest" type="number" min="1" max="100" value=${one.keep} onInput=${event => set(index, 'keep', event.target.value)} />`
         : html`<${When} label="after" required value=${one.when} onChange=${value => set(index, 'when', value)} />`}
       <button type="button" class="plain bottom" aria-label="Remove this move" onClick=${() => onChange(items.toSpliced(index, 1))}>✕</button>
@@ -179,6 +180,7 @@ function Rule({start, onClose, onDone}) {
         <${Field} label="Smaller than (bytes)" type="number" min="1" value=${rule.smaller} onInput=${set('smaller')} />
         <${Field} label="Tags, one per line" as="textarea" class="short" placeholder="project=blue" value=${tags} onInput=${event => setTags(event.target.value)} />
       </div></details>
+      <datalist id="classes">${CLASSES.map(name => html`<option value=${name} />`)}</datalist>
       <fieldset class="group"><legend>Objects</legend>
         <${Transitions} label="Move to" items=${rule.transitions} onChange=${put('transitions')} />
         <${When} label="Delete after" value=${rule.expiration} onChange=${put('expiration')} />

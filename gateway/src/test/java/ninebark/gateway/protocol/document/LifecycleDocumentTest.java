@@ -171,11 +171,8 @@ class LifecycleDocumentTest {
         "<Status>Enabled</Status><Filter/><Expiration><Date>2030-01-01T00:00:00+02:00</Date></Expiration>|InvalidArgument",
         "<Status>Enabled</Status><Filter/><Expiration><Date>20300101</Date></Expiration>|MalformedXML",
         "<Status>Enabled</Status><Filter><Tag><Key>k</Key><Value/></Tag></Filter><Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>|InvalidRequest",
-        "<Status>Enabled</Status><Filter/><Transition><StorageClass>GLACIER</StorageClass></Transition>|MalformedXML",
         "<Status>Enabled</Status><Filter/><Transition><Days>1</Days></Transition>|MalformedXML",
-        "<Status>Enabled</Status><Filter/><Transition><Days>1</Days><StorageClass>CELLAR</StorageClass></Transition>|MalformedXML",
         "<Status>Enabled</Status><Filter/><Transition><Days>-1</Days><StorageClass>GLACIER</StorageClass></Transition>|InvalidArgument",
-        "<Status>Enabled</Status><Filter/><Transition><Days>29</Days><StorageClass>STANDARD_IA</StorageClass></Transition>|InvalidArgument",
         "<Status>Enabled</Status><Filter/><Transition><Days>1</Days><StorageClass>GLACIER</StorageClass></Transition><Transition><Days>2</Days><StorageClass>GLACIER</StorageClass></Transition>|InvalidRequest",
         "<Status>Enabled</Status><Filter/><Transition><Days>5</Days><StorageClass>GLACIER</StorageClass></Transition><Expiration><Days>5</Days></Expiration>|InvalidArgument",
         "<Status>Enabled</Status><Filter/><Transition><Date>2030-01-01</Date><StorageClass>GLACIER</StorageClass></Transition><Expiration><Days>5</Days></Expiration>|InvalidRequest",
@@ -217,8 +214,9 @@ class LifecycleDocumentTest {
     assertThat(LifecycleDocument.of(varies.text())).isEqualTo(varies);
     assertThat(varies.rules().smallObjects()).isEqualTo(SmallObjects.VARIES_BY_STORAGE_CLASS);
     assertThat(LifecycleDocument.of(varies.text()).rules()).isEqualTo(varies.rules());
-    assertThat(LifecycleDocument.of(Optional.empty(), xml).header())
-        .isEqualTo("all_storage_classes_128K");
+    var plain = LifecycleDocument.of(Optional.empty(), xml);
+    assertThat(plain.smallObjects()).isEqualTo(SmallObjects.ANY_SIZE);
+    assertThat(LifecycleDocument.of(plain.text())).isEqualTo(plain);
     assertThatThrownBy(() -> LifecycleDocument.of(Optional.of("none"), xml))
         .isInstanceOf(S3Exception.class);
   }
@@ -239,5 +237,21 @@ class LifecycleDocumentTest {
       assertThat(rule.noncurrentExpiration())
           .contains(new NoncurrentExpiration(0, OptionalInt.of(3)));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"STANDARD_IA,<Days>1</Days>,1", "CELLAR,<Days>0</Days>,0", "STANDARD,'',0"})
+  void a_transition_names_any_class_after_any_number_of_days(
+      String name, String element, int days) {
+    var action =
+        "<Transition>" + element + "<StorageClass>" + name + "</StorageClass></Transition>";
+    var noncurrent =
+        action
+            .replace("Transition", "NoncurrentVersionTransition")
+            .replace("Days", "NoncurrentDays");
+    var rule = rules("<Status>Enabled</Status><Filter/>" + action + noncurrent).rules().getFirst();
+    assertThat(rule.transitions()).containsExactly(new Transition(new When.AfterDays(days), name));
+    assertThat(rule.noncurrentTransitions())
+        .containsExactly(new NoncurrentTransition(days, OptionalInt.empty(), name));
   }
 }
