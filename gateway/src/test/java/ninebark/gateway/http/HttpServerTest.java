@@ -244,7 +244,18 @@ class HttpServerTest {
   void a_response_still_being_read_is_not_cut_off_by_the_linger_timeout() throws Exception {
     var responded = new CountDownLatch(1);
     var linger = Duration.ofMillis(50);
-    start(config(10, LONG, linger), sendAtOnce(responded));
+    // Later connections get no body: through their small windows it could outlast the first one's
+    // write timeout.
+    var first = sendAtOnce(responded);
+    start(
+        config(10, Duration.ofHours(1), linger),
+        exchange -> {
+          if (responded.getCount() > 0) {
+            first.serve(exchange);
+          } else {
+            exchange.respond(ok(), new byte[0]);
+          }
+        });
     var client = connect();
     request(client, "Connection: close");
     assertThat(head(client)).contains("connection: close");
