@@ -2,6 +2,7 @@ package ninebark.metadata.raft;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.server.DivisionInfo;
@@ -26,6 +27,13 @@ final class ElectionTimeouts implements DivisionProperties {
 
   private static final long MAX_LEADERLESS_NANOS = DIVISOR * LONGEST.toLong(TimeUnit.NANOSECONDS);
 
+  /**
+   * The maximum timeout grows by this with each group of the process. A pause would otherwise start
+   * elections in all groups, whose work causes the next pause.
+   */
+  private static final long NANOS_PER_GROUP = 100_000_000;
+
+  private final IntSupplier groupCount;
   private final DivisionProperties usual;
   private final DivisionInfo replica;
   private final LongSupplier nanoClock;
@@ -35,7 +43,12 @@ final class ElectionTimeouts implements DivisionProperties {
 
   private long updateNanos;
 
-  ElectionTimeouts(DivisionProperties usual, DivisionInfo replica, LongSupplier nanoClock) {
+  ElectionTimeouts(
+      DivisionProperties usual,
+      DivisionInfo replica,
+      IntSupplier groupCount,
+      LongSupplier nanoClock) {
+    this.groupCount = groupCount;
     this.usual = usual;
     this.replica = replica;
     this.nanoClock = nanoClock;
@@ -43,12 +56,14 @@ final class ElectionTimeouts implements DivisionProperties {
   }
 
   /** Lets a replica use such timeouts. */
-  static void install(RaftServer.Division replica) {
+  static void install(RaftServer.Division replica, HostedGroups groups) {
     try {
       var properties = replica.getClass().getDeclaredField("divisionProperties");
       properties.setAccessible(true);
       properties.set(
-          replica, new ElectionTimeouts(replica.properties(), replica.getInfo(), System::nanoTime));
+          replica,
+          new ElectionTimeouts(
+              replica.properties(), replica.getInfo(), groups::count, System::nanoTime));
       // Until then, Ratis would use its constants for the first election.
       var isFirst = replica.getClass().getDeclaredField("firstElectionSinceStartup");
       isFirst.setAccessible(true);
@@ -74,9 +89,13 @@ final class ElectionTimeouts implements DivisionProperties {
     updateNanos = now;
     leaderlessNanos =
         Math.clamp(leaderlessNanos + (hasLeader ? -passed : passed), 0, MAX_LEADERLESS_NANOS);
+    long nanos =
+        Math.clamp(
+            groupCount.getAsInt() * NANOS_PER_GROUP,
+            leaderlessNanos / DIVISOR,
+            LONGEST.toLong(TimeUnit.NANOSECONDS));
     return TimeDuration.max(
-        usual.maxRpcTimeout(),
-        TimeDuration.valueOf(leaderlessNanos / DIVISOR, TimeUnit.NANOSECONDS));
+        usual.maxRpcTimeout(), TimeDuration.valueOf(nanos, TimeUnit.NANOSECONDS));
   }
 
   @Override

@@ -38,6 +38,10 @@ final class HostedGroups implements StateMachine.Registry {
     groups.remove(id);
   }
 
+  int count() {
+    return groups.size();
+  }
+
   private Group group(RaftGroupId id) {
     var found = groups.get(id);
     if (found == null) {

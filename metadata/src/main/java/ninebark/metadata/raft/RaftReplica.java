@@ -189,7 +189,7 @@ final class RaftReplica implements AutoCloseable {
             .build();
     try {
       if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
-        ElectionTimeouts.install(server.getDivision(groupId));
+        ElectionTimeouts.install(server.getDivision(groupId), groups);
         // A leader reads this again, to retry requests that were lost.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
             properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
@@ -257,7 +257,7 @@ final class RaftReplica implements AutoCloseable {
       if (!reply.isSuccess()) {
         throw new IOException("cannot start the replica of a partition: " + reply);
       }
-      ElectionTimeouts.install(server.getDivision(id));
+      ElectionTimeouts.install(server.getDivision(id), groups);
     }
     groups.serve(id);
     var replica =

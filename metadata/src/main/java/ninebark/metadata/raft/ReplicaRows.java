@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
+import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -476,8 +476,9 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
 
   private static long crc64(Path file) throws IOException {
     var crc = Crc.CRC64NVME.start();
-    var buffer = ByteBuffer.allocateDirect(1 << 20);
-    try (var in = FileChannel.open(file, StandardOpenOption.READ)) {
+    try (var in = FileChannel.open(file, StandardOpenOption.READ);
+        var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(1 << 20).asByteBuffer();
       while (in.read(buffer) >= 0) {
         crc.update(buffer.flip());
         buffer.clear();

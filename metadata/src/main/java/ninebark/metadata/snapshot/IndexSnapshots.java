@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -412,8 +412,9 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
   private static long crc64(Path path) throws IOException {
     var crc = Crc.CRC64NVME.start();
-    var buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
-    try (var in = FileChannel.open(path, StandardOpenOption.READ)) {
+    try (var in = FileChannel.open(path, StandardOpenOption.READ);
+        var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(BUFFER_BYTES).asByteBuffer();
       while (in.read(buffer) >= 0) {
         crc.update(buffer.flip());
         buffer.clear();

@@ -1,6 +1,7 @@
 package ninebark.metadata.snapshot;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,8 +100,9 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
     var owner =
         new StripeOwner(
             SnapshotNames.OWNER_BUCKET, key.value(), storage.contentIds().getAsLong(), 0);
-    try (var writer = storage.stripes().write(owner, storage.scheme().get())) {
-      var buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+    try (var writer = storage.stripes().write(owner, storage.scheme().get());
+        var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(BUFFER_BYTES).asByteBuffer();
       while (bytes.read(buffer) >= 0) {
         writer.write(buffer.flip());
         buffer.clear();

@@ -17,6 +17,7 @@ class ElectionTimeoutsTest {
   private static final int MAX = 1000;
 
   private long nanos;
+  private int groupCount = 1;
   private Optional<RaftPeerId> leader = Optional.empty();
   private final ElectionTimeouts timeouts = timeouts();
 
@@ -26,6 +27,7 @@ class ElectionTimeoutsTest {
             DivisionProperties.class,
             method -> method.equals("minRpcTimeout") ? millis(MIN) : millis(MAX)),
         proxy(DivisionInfo.class, _ -> leader.orElse(null)),
+        () -> groupCount,
         () -> nanos);
   }
 
@@ -63,5 +65,15 @@ class ElectionTimeoutsTest {
     assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(2000);
     pass(Duration.ofMinutes(10));
     assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(MAX);
+  }
+
+  @Test
+  void grow_with_the_groups_of_the_process() {
+    groupCount = 10;
+    assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(MAX);
+    groupCount = 30;
+    assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(3000);
+    groupCount = 300;
+    assertThat(timeouts.maxRpcTimeoutMs()).isEqualTo(4000);
   }
 }

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.storagenode.file.Folders;
@@ -48,15 +49,24 @@ class MembersTest {
   }
 
   /**
-   * Writes until a replica has purged the beginning of its log, which it does in the background.
+   * Writes until a replica has purged the last segment of a stopped one, which it does in the
+   * background. Each election begins a segment.
    */
-  static void awaitPurgedLog(Index index, Bucket bucket, Path replica) throws Exception {
+  static void awaitPurgedLog(Index index, Bucket bucket, Path replica, Path stopped)
+      throws Exception {
+    long last = segmentStarts(stopped).max().orElseThrow();
     TestGroup.await(
         "a purged log",
         () -> {
           fill(index, bucket, "more", 1);
-          return TestGroup.files(replica, "log_{0-*,inprogress_0}").isEmpty() ? replica : null;
+          return segmentStarts(replica).allMatch(start -> start > last) ? replica : null;
         });
+  }
+
+  private static LongStream segmentStarts(Path replica) throws Exception {
+    return TestGroup.files(replica.resolve("log"), "log_*").stream()
+        .mapToLong(
+            file -> Long.parseLong(file.getFileName().toString().replaceAll("^\\D+|-.*", "")));
   }
 
   private static List<String> ids(IndexMembers members) throws Exception {
@@ -76,7 +86,7 @@ class MembersTest {
       fill(remote, bucket, "after", 150);
       for (var peer : group.group.peers()) {
         if (!peer.id().equals(behind)) {
-          awaitPurgedLog(remote, bucket, group.folderOf(peer.id()));
+          awaitPurgedLog(remote, bucket, group.folderOf(peer.id()), group.folderOf(behind));
         }
       }
       group.start(behind);

@@ -198,7 +198,8 @@ class PartitionSplitTest {
         clients.getFirst().submit(RaftIndexTest.put(bucket, key, body));
       }
       for (var id : List.of("r1", "r2")) {
-        MembersTest.awaitPurgedLog(clients.getFirst(), bucket, replicas.folderOf(id));
+        MembersTest.awaitPurgedLog(
+            clients.getFirst(), bucket, replicas.folderOf(id), replicas.folderOf("r3"));
       }
       replicas.start("r3");
       TestGroup.awaitPatiently(
