@@ -36,7 +36,7 @@ public interface Stripes {
 
   /**
    * Returns true if {@link StripeWriter#copy} can store these stripes as stripes of this kind, with
-   * the compression that it asks for.
+   * the compression that it asks for. Stripes that need the key of a client keep theirs.
    */
   boolean canCopy(List<Extent> extents, StripeKind kind) throws IOException;
 

@@ -5,6 +5,7 @@ import java.io.InterruptedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -279,7 +280,7 @@ public final class TransitionWorker {
       return switch (content) {
         case Content.Inline _ -> keepData(new NewLocation.Inline());
         case Content.Striped(var extents) -> {
-          if (isStoredAsRequested(extents)) {
+          if (isStoredAsRequested(extents) || (request.isReencoding() && weakensCopies(extents))) {
             yield keepData(new NewLocation.Unchanged());
           }
           yield submit(
@@ -347,6 +348,21 @@ public final class TransitionWorker {
             }
           });
       return submit(new NewLocation.Unchanged());
+    }
+
+    /**
+     * Returns true if copies would get a weaker scheme: a re-encoding replaces their stripes too.
+     */
+    private boolean weakensCopies(List<Extent> extents) throws IOException {
+      var holders = new HashSet<VersionExtents.Holder>();
+      var version = new Query.VersionName(request.key(), request.target().version());
+      VersionExtents.forEach(
+          index, bucket.id(), List.of(version), (_, holder, _) -> holders.add(holder));
+      return holders.stream()
+          .anyMatch(
+              holder ->
+                  extents.stream()
+                      .anyMatch(extent -> holder.forbids(map.get(), extent, kind.scheme())));
     }
 
     private Result keepData(NewLocation location) throws IOException {

@@ -34,6 +34,8 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.fixture.MemoryStripes;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that all data of a storage class gets the configured encoding, and that nothing else is
@@ -225,8 +227,11 @@ class ReencodingWorkerTest {
     assertThat(status("all").counts()).isEqualTo(Reencoding.Counts.ZERO);
   }
 
-  @Test
-  void a_copy_in_a_weaker_class_does_not_weaken_the_data_that_it_shares() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_copy_in_a_weaker_class_does_not_weaken_the_data_that_it_shares(boolean hasOtherCompression)
+      throws Exception {
+    stripes.hasOtherCompression = hasOtherCompression;
     index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
     put("one", 1, "GLACIER_IR", COLD);
     var id = bucket("one").id();

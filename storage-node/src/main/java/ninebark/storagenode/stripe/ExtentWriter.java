@@ -130,6 +130,10 @@ final class ExtentWriter implements StripeWriter {
 
   @Override
   public void copy(Extent stripe) throws IOException {
+    if (stripe.plainLength() > capacity(store.largeStripeBuffers)) {
+      copy(StoredForm.of(stripe), store.storedBytes(stripe));
+      return;
+    }
     checkOpen();
     sendCopy(RecoveryRecord.NONE);
     nextCopy =
@@ -325,10 +329,11 @@ final class ExtentWriter implements StripeWriter {
   }
 
   private StripeBuffer newBuffer(BufferPool pool, MemorySegment buffer) {
-    return new StripeBuffer(
-        pool,
-        buffer,
-        StripeShape.capacity(kind.scheme(), pool.bufferBytes(), store.config.stripeBytes()));
+    return new StripeBuffer(pool, buffer, capacity(pool));
+  }
+
+  private int capacity(BufferPool pool) {
+    return StripeShape.capacity(kind.scheme(), pool.bufferBytes(), store.config.stripeBytes());
   }
 
   /**

@@ -239,11 +239,25 @@ public final class StripeStore implements Stripes, AutoCloseable {
     for (var extent : extents) {
       boolean shouldBeCompressed =
           compression.isPresent() && (extent.isCompressed() || isCompressible(extent));
-      if (shouldBeCompressed != extent.isCompressed()) {
+      if (shouldBeCompressed != extent.isCompressed() && !needsOtherKey(extent)) {
         return false;
       }
     }
     return true;
+  }
+
+  /**
+   * Returns true if only a request can decrypt the stripe, so that it must stay as it is stored.
+   */
+  private boolean needsOtherKey(Extent extent) throws IOException {
+    try {
+      new EncryptedStripe(this, cipher, extent, ReadAhead.NONE)
+          .fetch(0, 1, SharedBuffer.from(compressedPieceBuffers))
+          .release();
+      return false;
+    } catch (WrongKeyException _) {
+      return true;
+    }
   }
 
   private boolean isCompressible(Extent extent) throws IOException {
@@ -268,7 +282,8 @@ public final class StripeStore implements Stripes, AutoCloseable {
   public boolean canCopy(List<Extent> extents, StripeKind kind) throws IOException {
     int capacity =
         StripeShape.capacity(kind.scheme(), largeStripeBuffers.bufferBytes(), config.stripeBytes());
-    return extents.stream().allMatch(extent -> extent.plainLength() <= capacity)
+    return (extents.stream().allMatch(extent -> extent.plainLength() <= capacity)
+            || needsOtherKey(extents.getFirst()))
         && matchCompression(extents, kind.compression());
   }
 

@@ -14,9 +14,13 @@ import java.util.Random;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.UnreadableException;
@@ -366,5 +370,40 @@ class StripeStoreTest {
       }
     }
     return all.array();
+  }
+
+  @Test
+  void data_with_a_secret_moves_to_any_scheme_and_keeps_its_compression() throws IOException {
+    // The first stripes are full, the last ones compressed.
+    var bytes = java.util.Arrays.copyOf(TestCluster.random(2_500_000, 12), 5_000_000);
+    var keyed = cluster.store.with(new DataCipher(new byte[32]).with("secret".getBytes(UTF_8)));
+    var owner = new StripeOwner(1, "k", 1, 0);
+    var target = StripeKind.of(Scheme.rs(4, 4));
+    var groups = new ArrayList<>(cluster.map.groups());
+    groups.add(
+        new PlacementGroup(
+            new GroupId(999),
+            target.scheme(),
+            cluster.map.groups(StripeKind.of(TestCluster.RS62)).getFirst().disks()));
+    cluster.map = cluster.map.withGroups(groups);
+    List<Extent> original;
+    try (var writer =
+        keyed.write(
+            owner,
+            new StripeKind(TestCluster.RS62, Optional.empty(), Optional.of(Compression.ZSTD)))) {
+      writer.write(ByteBuffer.wrap(bytes));
+      original = writer.finish();
+    }
+    assertThat(original).anyMatch(Extent::isCompressed);
+
+    assertThat(cluster.store.canCopy(original, target)).isTrue();
+    try (var writer = cluster.store.write(owner, target)) {
+      for (var stripe : original) {
+        writer.copy(stripe);
+      }
+      var copy = writer.finish();
+      assertThat(read(keyed, copy, bytes.length)).isEqualTo(bytes);
+      assertThat(cluster.store.matchCompression(copy, Optional.empty())).isTrue();
+    }
   }
 }
