@@ -5,12 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,28 +60,7 @@ class BackupIT {
   @BeforeEach
   void start() throws Exception {
     minio = MinioServer.start(folder.resolve("minio"));
-    var page = Files.readString(Path.of("docs/operations/BACKUP.md"));
-    var policy = Files.writeString(folder.resolve("policy.json"), page.split("```(json)?", -1)[1]);
-    mc(
-        "alias",
-        "set",
-        "provider",
-        "" + minio.endpoint(),
-        MinioServer.ACCESS_KEY,
-        MinioServer.SECRET_KEY);
-    mc(
-        "admin",
-        "user",
-        "svcacct",
-        "add",
-        "provider",
-        MinioServer.ACCESS_KEY,
-        "--access-key",
-        PROVIDER_ID,
-        "--secret-key",
-        PROVIDER_SECRET,
-        "--policy",
-        "" + policy);
+    minio.addKey(PROVIDER_ID, PROVIDER_SECRET, Path.of("docs/operations/BACKUP.md"));
     provider =
         StoreProcess.client(
             minio.endpoint(), AwsBasicCredentials.create(PROVIDER_ID, PROVIDER_SECRET));
@@ -106,14 +82,6 @@ class BackupIT {
     store.close();
     provider.close();
     minio.close();
-  }
-
-  private void mc(String... arguments) throws Exception {
-    var command = new ArrayList<>(List.of("mc", "--config-dir", "" + folder.resolve("mc")));
-    command.addAll(List.of(arguments));
-    var process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    var printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(printed).isZero();
   }
 
   private void startStore(String name) throws Exception {
@@ -175,7 +143,7 @@ class BackupIT {
 
   @Test
   void the_store_comes_back_after_an_intruder_with_the_root_access_key() throws Exception {
-    mc("mb", "provider/" + BACKUP);
+    minio.mc("mb", "provider/" + BACKUP);
     var anna =
         UserCommandTest.key(
             CommandOutput.printed(
@@ -229,7 +197,7 @@ class BackupIT {
   @Test
   void with_object_lock_the_providers_key_neither_destroys_nor_forges_the_backup()
       throws Exception {
-    mc("mb", "--with-lock", "provider/" + BACKUP);
+    minio.mc("mb", "--with-lock", "provider/" + BACKUP);
     assertThat(backUp(savedKey)).contains("Object Lock protects");
     assertThat(backup("start", "--to", url, "--keep", "100d")).startsWith("0 ");
     assertThat(backup("check")).startsWith("0 ");
@@ -265,7 +233,7 @@ class BackupIT {
 
   @Test
   void a_prefix_comes_back_and_replaces_newer_objects_only_on_request() throws Exception {
-    mc("mb", "provider/" + BACKUP);
+    minio.mc("mb", "provider/" + BACKUP);
     put("report", "first draft");
     backUp(savedKey);
     KEYS.forEach(key -> put(key, content(key)));

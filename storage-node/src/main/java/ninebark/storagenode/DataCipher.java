@@ -163,6 +163,14 @@ public final class DataCipher {
     return new DataCipher(rootKeys, number -> derive(keys().get(number).key, secret));
   }
 
+  /**
+   * Returns the HMAC of a message under each version of the root key, oldest first. The cipher must
+   * come from {@link #with}, and encrypt nothing.
+   */
+  public List<byte[]> macs(byte[] message) {
+    return keys().stream().map(each -> derive(each.key, message).getEncoded()).toList();
+  }
+
   private static IllegalStateException missingInJava(GeneralSecurityException missing) {
     return new IllegalStateException("every Java has HmacSHA256 and AES-GCM", missing);
   }

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +15,10 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.gateway.remote.provider.DamagedObjectException;
 import ninebark.gateway.remote.provider.Provider;
@@ -32,8 +35,17 @@ public final class Archive {
   private static final int MAX_WINDOW_BYTES =
       Math.clamp(Runtime.getRuntime().maxMemory() / 256, 1 << 19, 4 << 20);
 
+  /** Limits for listed names without a valid MAC, of which an intruder can plant any number. */
+  private static final int MAX_FOREIGN_MANIFESTS = 10;
+
+  private static final int MAX_FOREIGN_PACKS = 10_000;
+
   private final Provider provider;
   private final DataCipher cipher;
+  private final ArchiveNames names;
+
+  /** The last listing, which has the full names. */
+  private Map<Instant, Provider.Listed> manifests = Map.of();
 
   /** Bytes that were read ahead, by pack; the least recently used first. */
   private final SequencedMap<StripeId, Window> windows = new LinkedHashMap<>();
@@ -48,6 +60,7 @@ public final class Archive {
   public Archive(Provider provider, DataCipher cipher) {
     this.provider = provider;
     this.cipher = cipher;
+    names = new ArchiveNames(cipher);
   }
 
   public Provider provider() {
@@ -58,28 +71,101 @@ public final class Archive {
     return cipher;
   }
 
-  /** Lists the manifests, without verifying them. */
+  ArchiveNames names() {
+    return names;
+  }
+
+  /**
+   * Lists the manifests, without reading them. Of those that are planted or need another root key,
+   * only the newest few are included.
+   */
   public NavigableMap<Instant, Provider.Listed> manifests() throws IOException {
-    return list(ArchiveFormat.MANIFESTS, ArchiveFormat::manifestOf);
+    return manifests(Instant.MAX);
+  }
+
+  private NavigableMap<Instant, Provider.Listed> manifests(Instant foreignUntil)
+      throws IOException {
+    var foreign = new TreeMap<Instant, Provider.Listed>();
+    var all =
+        list(
+            ArchiveFormat.MANIFESTS,
+            ArchiveFormat::manifestOf,
+            (time, object) -> {
+              boolean isAuthentic = names.isAuthentic(time, object.name());
+              if (!isAuthentic && !time.isAfter(foreignUntil)) {
+                foreign.put(time, object);
+                if (foreign.size() > MAX_FOREIGN_MANIFESTS) {
+                  foreign.pollFirstEntry();
+                }
+              }
+              return isAuthentic;
+            });
+    foreign.forEach(all::putIfAbsent);
+    manifests = all;
+    return all;
+  }
+
+  /** Lists the times of the manifests that were written with this root key. */
+  public NavigableSet<Instant> moments() throws IOException {
+    return manifests(Instant.MIN).navigableKeySet();
   }
 
   /** Lists the packs, without verifying them. */
   public NavigableMap<StripeId, Provider.Listed> packs() throws IOException {
-    return list(ArchiveFormat.PACKS, ArchiveFormat::packOf);
+    return list(ArchiveFormat.PACKS, ArchiveFormat::packOf, (_, _) -> true);
+  }
+
+  /**
+   * Lists all wanted packs of the {@link ManifestWriter}, but a limited number of others. So
+   * planted names cannot fill the heap.
+   */
+  public NavigableMap<StripeId, Provider.Listed> packs(Predicate<Provider.Listed> isWanted)
+      throws IOException {
+    var foreign = new HashSet<StripeId>();
+    return list(
+        ArchiveFormat.PACKS,
+        ArchiveFormat::packOf,
+        (pack, object) ->
+            isWanted.test(object)
+                && (names.isAuthentic(pack)
+                    || foreign.contains(pack)
+                    || (foreign.size() < MAX_FOREIGN_PACKS && foreign.add(pack))));
   }
 
   private <K extends Comparable<K>> NavigableMap<K, Provider.Listed> list(
-      String prefix, Function<String, Optional<K>> parser) throws IOException {
+      String prefix, Function<String, Optional<K>> parser, BiPredicate<K, Provider.Listed> isWanted)
+      throws IOException {
     var all = new TreeMap<K, Provider.Listed>();
     provider
-        .list(prefix)
-        .forEach(object -> parser.apply(object.name()).ifPresent(key -> all.put(key, object)));
+        .list(
+            prefix,
+            object ->
+                parser.apply(object.name()).filter(key -> isWanted.test(key, object)).isPresent())
+        .forEach(object -> all.put(parser.apply(object.name()).orElseThrow(), object));
     return all;
   }
 
   /** Reads a manifest; empty after reporting its damage. */
   public Optional<Manifest> manifest(Instant time, Consumer<String> damage) throws IOException {
-    var name = ArchiveFormat.name(time);
+    var listed = Optional.ofNullable(manifests.get(time));
+    if (listed.isEmpty()) {
+      listed =
+          provider
+              .list(ArchiveFormat.name(time), object -> names.isAuthentic(time, object.name()))
+              .stream()
+              .findFirst();
+    }
+    return manifest(
+        time, listed.map(Provider.Listed::name).orElseGet(() -> names.manifest(time)), damage);
+  }
+
+  Optional<Manifest> manifest(Instant time, String name, Consumer<String> damage)
+      throws IOException {
+    if (!names.isAuthentic(time, name)) {
+      damage.accept(
+          "%s: was planted, or needs another or a newer root key (%s)".formatted(name, time));
+      return Optional.empty();
+    }
     try {
       var manifest =
           ArchiveFormat.MANIFEST.open(
@@ -112,12 +198,12 @@ public final class Archive {
    * that moment.
    */
   public Manifest at(Optional<Instant> moment, Consumer<String> problems) throws IOException {
-    var times = manifests().navigableKeySet();
     var until = moment.orElse(Instant.MAX);
+    var times = manifests(until).navigableKeySet();
     if (times.floor(until) == null) {
       throw new IOException(
           times.isEmpty()
-              ? "found no backup at this address"
+              ? "found no backup at this address" + moment.map(time -> " before " + time).orElse("")
               : "found nothing before %s: the backup begins at %s".formatted(until, times.first()));
     }
     var found =
@@ -144,7 +230,7 @@ public final class Archive {
               + ", the backup was still catching up: objects may be missing or older");
     }
     // The listing makes hidden packs readable.
-    var _ = packs();
+    var _ = packs(Provider.Listed::isHidden);
     return found;
   }
 

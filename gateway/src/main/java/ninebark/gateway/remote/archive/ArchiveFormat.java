@@ -28,7 +28,7 @@ import ninebark.storagenode.record.RecordCodec;
  * The names and bytes of an archive. Pure, except for random nonces.
  *
  * <pre>
- * manifests/MILLISECONDS  a sealed {@link Manifest}
+ * manifests/MILLIS-MAC    a sealed {@link Manifest}
  * packs/STRIPE-ID         stored bytes of extents, or sealed records; then the trailer
  *
  * sealed record   4  magic "NBar"
@@ -59,7 +59,8 @@ public final class ArchiveFormat<T> {
       new ArchiveFormat<>("document", RecordCodec.of(String.class));
 
   private static final byte[] HEAD = {'N', 'B', 'a', 'r', 1};
-  private static final Pattern MANIFEST_NAME = Pattern.compile(MANIFESTS + "([0-9]{15})");
+  private static final Pattern MANIFEST_NAME =
+      Pattern.compile(MANIFESTS + "([0-9]{15})-[0-9a-f]{32}");
   private static final Pattern PACK_NAME = Pattern.compile(PACKS + "([0-9a-f]{12})-([0-9a-f]{16})");
 
   private final String kind;
@@ -70,6 +71,7 @@ public final class ArchiveFormat<T> {
     this.codec = codec;
   }
 
+  /** Returns the name of a manifest without its MAC; see {@link ArchiveNames}. */
   public static String name(Instant manifest) {
     return MANIFESTS + String.format(Locale.ROOT, "%015d", manifest.toEpochMilli());
   }
@@ -94,7 +96,7 @@ public final class ArchiveFormat<T> {
                     HexFormat.fromHexDigitsToLong(found.group(2))));
   }
 
-  private static DataCipher keyOf(DataCipher root, String kind) {
+  static DataCipher keyOf(DataCipher root, String kind) {
     return root.with(
         ("key of a Ninebark archive for each " + kind).getBytes(StandardCharsets.US_ASCII));
   }

@@ -41,6 +41,10 @@ public final class Catalog {
     this.runs = runs.reversed().stream().map(RunCursor::new).toList();
   }
 
+  Archive archive() {
+    return archive;
+  }
+
   /** Limits the cursor to a range of keys, both included, behind those that were read. */
   void select(CatalogKey first, CatalogKey last) {
     from = first;

@@ -13,6 +13,7 @@ import java.util.Set;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.gateway.remote.archive.CatalogEntry.Item;
 import ninebark.gateway.remote.archive.CatalogEntry.Member;
+import ninebark.gateway.remote.provider.DamagedObjectException;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectKey;
@@ -195,7 +196,7 @@ final class KeyArchiver {
     while (known.size() < MAX_KNOWN && archived.peek().isPresent()) {
       for (var member : archived.next().orElseThrow().item().members()) {
         var range = member.range();
-        if (!retired.contains(range.pack()) && range.sha256().isPresent()) {
+        if (range.sha256().isPresent()) {
           known.put(
               member
                   .stripe()
@@ -212,20 +213,42 @@ final class KeyArchiver {
     switch (content) {
       case Content.Inline(var bytes) -> {
         var range = known.isEmpty() ? null : known.get(Sha256.hex(bytes));
-        members.add(new Member(range == null ? packs.add(bytes) : range, Optional.empty()));
+        members.add(
+            new Member(
+                range == null || retired.contains(range.pack()) ? packs.add(bytes) : range,
+                Optional.empty()));
       }
       case Content.Striped(var extents) -> {
         for (var extent : extents) {
-          var range = known.get(extent.encryptionId().toString());
-          members.add(
-              new Member(
-                  range == null ? packs.add(read(extent)) : range,
-                  Optional.of(StoredForm.of(extent))));
+
+          members.add(new Member(rangeOf(extent), Optional.of(StoredForm.of(extent))));
         }
       }
       case Content.Parts _ -> {}
     }
     return members;
+  }
+
+  private PackRange rangeOf(Extent extent) throws IOException {
+    var range = known.get(extent.encryptionId().toString());
+    if (range == null) {
+      return packs.add(read(extent));
+    }
+    return retired.contains(range.pack()) ? packs.add(readEither(extent, range)) : range;
+  }
+
+  /** Reads from the store, or else from a retired pack, which may have the last copy. */
+  private byte[] readEither(Extent extent, PackRange copy) throws IOException {
+    try {
+      return read(extent);
+    } catch (SourceException unreadable) {
+      try {
+        return archived.archive().read(copy);
+      } catch (DamagedObjectException lost) {
+        unreadable.addSuppressed(lost);
+        throw unreadable;
+      }
+    }
   }
 
   private byte[] read(Extent extent) throws IOException {

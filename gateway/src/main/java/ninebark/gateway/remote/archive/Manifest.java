@@ -1,5 +1,6 @@
 package ninebark.gateway.remote.archive;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import ninebark.storagenode.StripeId;
  * @param merged when the full run was written
  * @param newPacks the lengths of the packs that were written with this manifest
  * @param progress by bucket id
+ * @param keep the retention of a backup at that time
  */
 public record Manifest(
     UUID store,
@@ -33,7 +35,8 @@ public record Manifest(
     List<Run> runs,
     Instant merged,
     Map<StripeId, Long> newPacks,
-    Map<Long, BucketProgress> progress) {
+    Map<Long, BucketProgress> progress,
+    Optional<Duration> keep) {
   /** A sorted run, with the place of its {@link RunTable}. */
   public record Run(List<PackRange> table, long entryCount) {}
 

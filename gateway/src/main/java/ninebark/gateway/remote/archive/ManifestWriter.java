@@ -37,7 +37,7 @@ public final class ManifestWriter {
   private static final int MAX_RUNS = 12;
 
   /** An idle store writes manifests too, so that a restore shows how recent the archive is. */
-  private static final Duration IDLE_INTERVAL = Duration.ofHours(1);
+  public static final Duration IDLE_INTERVAL = Duration.ofHours(1);
 
   private final ArchiveSource source;
   private final Provider provider;
@@ -52,6 +52,10 @@ public final class ManifestWriter {
   private boolean needsScan = true;
   private boolean needsRepair;
   private boolean hasMore;
+  private Optional<Duration> keep = Optional.empty();
+
+  /** The time of the last manifest that was sent. The provider may have it despite a failure. */
+  private long sentMillis;
 
   /**
    * @param head the newest manifest of the archive
@@ -62,6 +66,12 @@ public final class ManifestWriter {
     this.provider = provider;
     this.cipher = cipher;
     this.head = head;
+    sentMillis = head.map(last -> last.time().toEpochMilli()).orElse(0L);
+  }
+
+  /** Sets the retention that later manifests record. */
+  public void setKeep(Duration retention) {
+    keep = Optional.of(retention);
   }
 
   /** Archives the members of these packs again, so that later manifests do not need the packs. */
@@ -91,10 +101,7 @@ public final class ManifestWriter {
    */
   public Manifest write(Instant now, Duration mergeInterval, Optional<Instant> lockedUntil)
       throws IOException {
-    var time =
-        Instant.ofEpochMilli(
-            Math.max(
-                now.toEpochMilli(), head.map(last -> last.time().toEpochMilli() + 1).orElse(0L)));
+    var time = Instant.ofEpochMilli(Math.max(now.toEpochMilli(), sentMillis + 1));
     return new Round(time, lockedUntil).write(mergeInterval);
   }
 
@@ -172,7 +179,8 @@ public final class ManifestWriter {
               runs,
               merged.orElse(time),
               packs,
-              progress));
+              progress,
+              keep));
       settings = Optional.of(current);
       return head.orElseThrow();
     }
@@ -183,18 +191,18 @@ public final class ManifestWriter {
               && head.filter(
                       last ->
                           last.progress().equals(progress)
+                              && last.keep().equals(keep)
                               && last.isComplete() == next.isComplete()
                               && last.time().plus(IDLE_INTERVAL).isAfter(time))
                   .isPresent();
       if (!isIdle) {
-        provider.create(
-            ArchiveFormat.name(time),
-            List.of(ArchiveFormat.MANIFEST.seal(cipher, next)),
-            lockedUntil);
+        var name = archive.names().manifest(time);
+        sentMillis = time.toEpochMilli();
+        provider.create(name, List.of(ArchiveFormat.MANIFEST.seal(cipher, next)), lockedUntil);
         head =
             Optional.of(
                 archive
-                    .manifest(time, LOG::warn)
+                    .manifest(time, name, LOG::warn)
                     .orElseThrow(
                         () ->
                             new IOException(

@@ -32,6 +32,10 @@ final class PackWriter {
   private final List<byte[]> chunks = new ArrayList<>();
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
   private final Map<StripeId, Long> written = new HashMap<>();
+
+  /** Begins at random, because two gateways may write in the same millisecond. */
+  private int nextNumber = (int) UUID.randomUUID().getLeastSignificantBits();
+
   private StripeId pack;
   private int length;
 
@@ -45,8 +49,8 @@ final class PackWriter {
   }
 
   /** Returns an id that the provider cannot predict. */
-  private static StripeId newId(long millis) {
-    return new StripeId(millis, UUID.randomUUID().getLeastSignificantBits());
+  private StripeId newId(long millis) {
+    return archive.names().pack(millis, nextNumber++);
   }
 
   PackRange add(byte[] bytes) throws IOException {

@@ -164,7 +164,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     var plan = requirePlan();
     var oldest = state.checked(plan).map(BackupState.Checked::oldest).orElse(Instant.MIN);
     try (var provider = new S3Provider(plan.access())) {
-      return days(new Archive(provider, state.cipher()).manifests().tailMap(oldest).keySet());
+      return days(new Archive(provider, state.cipher()).moments().tailSet(oldest));
     }
   }
 

@@ -73,7 +73,7 @@ final class BackupCheck {
     // In this order, each is at least as new as what references it.
     var written = state.written(plan);
     var manifests = archive.manifests();
-    var packs = archive.packs();
+    var packs = archive.packs(_ -> true);
     var prunedBefore = last.map(BackupState.Checked::oldest).orElse(Instant.EPOCH);
     var head = archive.newest(manifests.navigableKeySet(), transcript::problem);
     var withheld =

@@ -44,6 +44,7 @@ final class BackupWriter {
       }
       var manifests = writer.orElseThrow();
       applyCheck(manifests, state.checked(plan));
+      manifests.setKeep(plan.keep());
       var manifest =
           manifests.write(
               now, plan.keep().dividedBy(FULL_RUNS_PER_RETENTION), plan.lockedUntil(now));
@@ -73,7 +74,7 @@ final class BackupWriter {
             .newest(archive.manifests().navigableKeySet(), LOG::warn)
             .filter(found -> found.store().equals(source.store()));
     // The listing makes hidden packs readable.
-    var _ = archive.packs();
+    var _ = archive.packs(Provider.Listed::isHidden);
     head = before.head();
     withheld =
         head.filter(newest.map(Manifest::time).orElse(Instant.MIN)::isBefore).or(before::withheld);

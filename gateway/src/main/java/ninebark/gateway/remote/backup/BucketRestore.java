@@ -13,6 +13,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.LockSettings;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SettingTimes;
@@ -58,7 +59,14 @@ record BucketRestore(
       return refuse("another account has its name, or there are too many buckets");
     }
     var bucket = found.get();
-    if (old.versioning() != Versioning.OFF && bucket.versioning() == Versioning.OFF) {
+    if (old.lock().isPresent() && bucket.lock().isEmpty()) {
+      if (!overwrites) {
+        return refuse("has no Object Lock here; turn it on, or see --overwrite");
+      }
+      change(new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+      change(new Command.SetLockSettings(bucket.id(), new LockSettings(Optional.empty())));
+      transcript.note(describe("now has versioning and Object Lock"));
+    } else if (old.versioning() != Versioning.OFF && bucket.versioning() == Versioning.OFF) {
       if (!overwrites && !bucket.documents().contains(RESTORING)) {
         return refuse("has no versioning here; turn it on, or see --overwrite");
       }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** A folder in another store, whose objects are never overwritten. Threads: safe. */
 public interface Provider extends AutoCloseable {
@@ -28,12 +29,20 @@ public interface Provider extends AutoCloseable {
   /**
    * Reads a range, which is shorter if the object ends before.
    *
-   * @throws DamagedObjectException if the object is missing, or ends before the offset
+   * @throws DamagedObjectException if the object is missing, is offline, needs a key, or ends
+   *     before the offset
    */
   byte[] read(String name, long offset, int length) throws IOException;
 
   /** Lists objects by name. Hidden objects can be read from then on. */
   List<Listed> list(String prefix) throws IOException;
+
+  /**
+   * Lists the wanted objects. Others need no memory. The condition may see a name several times.
+   */
+  default List<Listed> list(String prefix, Predicate<Listed> isWanted) throws IOException {
+    return list(prefix).stream().filter(isWanted).toList();
+  }
 
   /** Deletes an object. Returns false if a lock or a missing right prevents that. */
   boolean delete(Listed object) throws IOException;

@@ -17,6 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.client.S3Client.RequestRefusedException;
@@ -43,6 +45,17 @@ public final class S3Provider implements Provider {
 
   /** Keeps a listing within a quarter of the heap. */
   private static final long MAX_LISTED = Runtime.getRuntime().maxMemory() / 1024;
+
+  /** Long, because planted names must only delay a restore. */
+  private static final Duration LIST_TIMEOUT = Duration.ofDays(1);
+
+  /**
+   * Error codes for an object in an offline class, or with a key of SSE-C or KMS. A refused access
+   * key is no damage.
+   */
+  private static final Pattern UNREADABLE =
+      Pattern.compile(
+          "InvalidObjectState|InvalidRequest|KMS\\.(Disabled|NotFound|KMSInvalidState)Exception");
 
   private static final int MAX_NAME_CHARACTERS = 128;
 
@@ -180,11 +193,17 @@ public final class S3Provider implements Provider {
     var range =
         Headers.builder().add("range", "bytes=" + offset + "-" + (offset + length - 1)).build();
     var target = target(name, Optional.ofNullable(originals.get(name)));
-    var bytes =
-        callUnless(
-                Set.of(404, 416),
-                () -> client.send("GET", target, range, BodyHandlers.ofByteArray()).body())
-            .orElseThrow(() -> new DamagedObjectException(name, "is missing or truncated"));
+    byte[] bytes;
+    try {
+      bytes = call(() -> client.send("GET", target, range, BodyHandlers.ofByteArray()).body());
+    } catch (RequestRefusedException refused) {
+      if (refused.status() == 404 || refused.status() == 416) {
+        throw new DamagedObjectException(name, "is missing or truncated");
+      }
+      throw UNREADABLE.matcher(refused.code()).matches()
+          ? new DamagedObjectException(name, "cannot be read: " + refused.code())
+          : refused;
+    }
     if (bytes.length > length) {
       throw new IOException(
           "%s: found %d bytes, expected at most %d".formatted(name, bytes.length, length));
@@ -194,15 +213,20 @@ public final class S3Provider implements Provider {
 
   @Override
   public List<Listed> list(String prefix) throws IOException {
+    return list(prefix, _ -> true);
+  }
+
+  @Override
+  public List<Listed> list(String prefix, Predicate<Listed> isWanted) throws IOException {
     boolean hasVersions = hasSetting("versioning", "Status");
-    var all = call(() -> list(prefix, hasVersions));
+    var all = call(() -> list(prefix, hasVersions, isWanted));
     all.stream()
         .filter(Listed::isHidden)
         .forEach(object -> object.version().ifPresent(id -> originals.put(object.name(), id)));
     return all;
   }
 
-  private List<Listed> list(String prefix, boolean hasVersions)
+  private List<Listed> list(String prefix, boolean hasVersions, Predicate<Listed> isWanted)
       throws IOException, InterruptedException {
     var first =
         bucket()
@@ -211,20 +235,27 @@ public final class S3Provider implements Provider {
             + PercentCoding.encode(address.folder() + prefix);
     var found = new TreeMap<String, Listed>();
     var marker = "";
-    for (long pages = 0; pages < MAX_LISTED / 100 && found.size() < MAX_LISTED; pages++) {
+    long began = System.nanoTime();
+    while (found.size() < MAX_LISTED) {
       var page = client.document(first + marker);
       for (var element : page.all(hasVersions ? "Version" : "Contents")) {
         // Older versions come later.
-        listed(element, prefix).ifPresent(object -> found.put(object.name(), object));
+        listed(element, prefix)
+            .filter(isWanted)
+            .ifPresent(object -> found.put(object.name(), object));
       }
       if (!page.required("IsTruncated").equals("true")) {
         return List.copyOf(found.values());
       }
+      var before = marker;
       marker =
           hasVersions
               ? parameter("key-marker", page, "NextKeyMarker")
                   + parameter("version-id-marker", page, "NextVersionIdMarker")
               : parameter("continuation-token", page, "NextContinuationToken");
+      if (marker.equals(before) || System.nanoTime() - began > LIST_TIMEOUT.toNanos()) {
+        throw new IOException(address.endpoint() + ": sends a listing without an end");
+      }
     }
     throw new IOException(
         "%s: lists more than the %d objects that fit into this heap"
@@ -279,7 +310,7 @@ public final class S3Provider implements Provider {
       var _ = call(() -> client.send("PUT", target, Headers.EMPTY, document));
     } catch (RequestRefusedException refused) {
       if (call(() -> Instant.parse(client.document(target).required("RetainUntilDate")))
-          .isBefore(until)) {
+          .isBefore(until.truncatedTo(ChronoUnit.SECONDS))) {
         throw refused;
       }
     }

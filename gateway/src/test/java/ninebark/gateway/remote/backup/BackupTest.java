@@ -23,7 +23,9 @@ import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.archive.ManifestWriter;
 import ninebark.gateway.remote.provider.MemoryProvider;
 import ninebark.gateway.remote.provider.ProviderAccess;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -93,12 +95,12 @@ class BackupTest {
         true);
   }
 
+  private ArchiveSource source() {
+    return new ArchiveSource(new UUID(0, 1), store.index(), stripes, store.identities());
+  }
+
   private void restart() {
-    writer =
-        new BackupWriter(
-            new ArchiveSource(new UUID(0, 1), store.index(), stripes, store.identities()),
-            state,
-            provider);
+    writer = new BackupWriter(source(), state, provider);
   }
 
   private void put(String key, String text) throws IOException {
@@ -342,6 +344,44 @@ class BackupTest {
     }
     assertThat(storedBytes()).isLessThan(16_000);
     assertRestores(backUp(), expected);
+  }
+
+  @Test
+  void compaction_keeps_the_last_copy_of_an_object_that_the_store_has_lost() throws Exception {
+    putStriped("lost", 100);
+    backUp();
+    stripes.readFailure = Optional.of(new IOException("lost"));
+    var archive = new Archive(provider, cipher);
+    var old = archive.packs().keySet();
+    var manifests =
+        new ManifestWriter(source(), provider, cipher, archive.newest(archive.moments(), _ -> {}));
+    manifests.retire(old);
+    // The second full run no longer references the retired packs.
+    for (int i = 0; i < 2; i++) {
+      var _ = manifests.write(now, Duration.ZERO, Optional.empty());
+    }
+    old.forEach(pack -> provider.objects.remove(ArchiveFormat.name(pack)));
+    assertRestores(Instant.MAX, expected);
+  }
+
+  @Test
+  void planted_names_cost_no_requests_and_occupy_no_future_name() throws Exception {
+    backUp();
+    var mac = provider.objects.firstKey().substring(ArchiveFormat.name(now).length());
+    for (int i = 1; i <= 20_000; i++) {
+      provider.objects.put(ArchiveFormat.name(now.plusSeconds(i)) + mac, new byte[1]);
+      provider.objects.put(ArchiveFormat.name(new StripeId(1, i)), new byte[1]);
+    }
+    put("salaries", "text");
+    restart();
+    provider.requestCount.set(0);
+    backUp();
+    var restored = restore(Instant.MAX);
+    assertThat(restored.objects).isEqualTo(expected);
+    assertThat(restored.report.toString()).contains("was planted");
+    assertThat(provider.requestCount).hasValueLessThan(30);
+    assertThat(check().toString())
+        .contains("was planted", "Checked 2 manifests", "Pruned 10000 of");
   }
 
   @Tag("gate")
