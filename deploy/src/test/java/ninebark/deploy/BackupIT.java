@@ -8,9 +8,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.ArchiveCommand;
 import ninebark.deploy.admin.backup.BackupCommand;
@@ -86,7 +88,9 @@ class BackupIT {
 
   private void startStore(String name) throws Exception {
     data = folder.resolve(name).toString();
-    store = TestStore.start(folder.resolve(name), TestStore.OTHER_ACCOUNT);
+    store =
+        TestStore.start(
+            folder.resolve(name), TestStore.OTHER_ACCOUNT + "\ngarbage-collection: {grace: 0 s}");
     s3 = store.client();
   }
 
@@ -153,8 +157,15 @@ class BackupIT {
     }
     assertThat(backup("start", "--to", url)).startsWith("1 ").contains("keys backup");
     backUp(savedKey);
+    assertThat(backup("status")).startsWith("0 OK");
+    assertThat(backup("start", "--to", url, "--keep", "90d", "--wait")).startsWith("0 ");
     var yesterday = Instant.now().toString();
+    assertThat(backup("stop")).startsWith("0 ");
+    assertThat(backup("start", "--to", url + "/other", "--keep", "2d")).startsWith("0 ");
+    assertThat(backup("stop")).startsWith("0 ");
     assertThat(backup("start", "--to", url, "--keep", "1d")).startsWith("1 ").contains("--yes");
+
+    assertThat(backUp(savedKey)).contains("for 90 d");
 
     var intruder =
         new AdminClient(
@@ -162,14 +173,16 @@ class BackupIT {
             Optional.empty(),
             () ->
                 new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty()));
-    for (var path : List.of("/backup/start", "/backup/stop", "/backup/restore")) {
+    for (var path :
+        List.of(
+            "/backup/start", "/backup/stop", "/backup/restore", "/backup/keep", "/keys/rotate")) {
       assertThatThrownBy(() -> intruder.command(path, Map.of())).hasMessageContaining("status 403");
     }
     KEYS.forEach(key -> s3.deleteObject(r -> r.bucket(BUCKET).key(key)));
     s3.deleteBucket(r -> r.bucket(BUCKET));
     CommandOutput.printed(0, "user", "add", "intruder", "--policy", "readonly", "--data", data);
     backUp(savedKey);
-    var _ = intruder.command("/keys/rotate", Map.of());
+    CommandOutput.printed(0, "keys", "rotate", "--data", data);
     assertThat(backup("status")).startsWith("1 ").contains("newer root key");
     backUp(savedKey + ".lost");
     var orphan = "packs/000000000001-0000000000000001";
@@ -192,6 +205,7 @@ class BackupIT {
     assertThat(restore()).startsWith("1 ").contains("newer root key");
     CommandOutput.printed(0, "keys", "backup", savedKey + ".new", "--data", data);
     assertThat(backup("start", "--to", url)).startsWith("1 ").contains("another store");
+    assertThat(backup("start", "--to", url + "/new")).startsWith("0 ").contains("for 90 d");
   }
 
   @Test
@@ -199,9 +213,9 @@ class BackupIT {
       throws Exception {
     minio.mc("mb", "--with-lock", "provider/" + BACKUP);
     assertThat(backUp(savedKey)).contains("Object Lock protects");
-    assertThat(backup("start", "--to", url, "--keep", "100d")).startsWith("0 ");
+    assertThat(backup("start", "--to", url, "--keep", "100d", "--wait")).startsWith("0 ");
     assertThat(backup("check")).startsWith("0 ");
-    for (var pack : stored("packs/")) {
+    for (var pack : stored("")) {
       assertThat(
               provider
                   .getObjectRetention(r -> r.bucket(BACKUP).key(pack))
@@ -258,5 +272,63 @@ class BackupIT {
           .contains("4 of 4");
     }
     assertThat(folder.resolve("photos/report%/0.pdf")).hasContent(content("report/0.pdf"));
+  }
+
+  @Test
+  void a_forged_or_swapped_pack_is_never_restored() throws Exception {
+    minio.mc("mb", "provider/" + BACKUP);
+    backUp(savedKey);
+    loseStore();
+    var packs =
+        provider.listObjectsV2(r -> r.bucket(BACKUP).prefix("packs/")).contents().stream()
+            .sorted(Comparator.comparing(S3Object::size))
+            .map(S3Object::key)
+            .toList();
+    var records =
+        provider.getObjectAsBytes(r -> r.bucket(BACKUP).key(packs.getFirst())).asByteArray();
+    for (var forged : List.of(records, new byte[1 << 20])) {
+      provider.putObject(r -> r.bucket(BACKUP).key(packs.getLast()), RequestBody.fromBytes(forged));
+      assertThat(restore()).startsWith("1 ").contains("0 of 4 versions", "photos/salaries");
+      assertThat(s3.listObjectsV2(r -> r.bucket(BUCKET)).contents()).isEmpty();
+    }
+  }
+
+  @org.junit.jupiter.api.Tag("soak")
+  @Test
+  void a_backup_during_the_compaction_of_packs_has_each_object() throws Exception {
+    minio.mc("mb", "provider/" + BACKUP);
+    var objects = new StoredObjects();
+    s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
+    objects.put(s3, 60, 20 << 10);
+    store.reencode("STANDARD");
+    objects.delete(s3, number -> number % 4 != 0);
+    var compaction =
+        new FutureTask<>(
+            () -> {
+              Await.await(
+                  StoreProcess.TIMEOUT,
+                  () -> {
+                    store.reencode("STANDARD");
+                    return store.pages().metric("ninebark_pack_compaction_bytes_total") > 0;
+                  });
+              return true;
+            });
+    CommandOutput.printed(0, "keys", "backup", savedKey, "--data", data);
+    Thread.startVirtualThread(compaction);
+    // Each folder gets all bytes. A member that moves while it is read is retried below.
+    int count = 0;
+    do {
+      url = minio.endpoint() + "/" + BACKUP + "/" + count++;
+      assertThat(backup("stop")).startsWith("0 ");
+      assertThat(backup("start", "--to", url, "--wait"))
+          .containsAnyOf("all changes so far", "cannot read");
+    } while (!compaction.isDone());
+    assertThat(compaction.get()).isTrue();
+    backUp(savedKey);
+    assertThat(backup("check", "--all")).startsWith("0 ");
+
+    loseStore();
+    assertThat(restore()).startsWith("0 ");
+    objects.check(s3);
   }
 }

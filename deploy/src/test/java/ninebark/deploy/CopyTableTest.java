@@ -491,4 +491,33 @@ class CopyTableTest {
       }
     }
   }
+
+  @Test
+  void a_restore_into_a_split_index_keeps_each_kind() throws Exception {
+    startFirst();
+    var url = new Site("provider", "").link.address() + "/backup";
+    var key = folder.resolve("saved.key").toString();
+    first.versions(BUCKET).create().write().change();
+    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    backUp(first.data, url);
+
+    var data = folder.resolve("cluster");
+    try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
+        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
+      var _ = client.send("PUT", "/" + BUCKET, Headers.EMPTY, new byte[0]);
+      var from =
+          new KeyPosition(
+              cluster.index.findBucket(BUCKET).orElseThrow().id(), new ObjectKey("in the index"));
+      assertThat(
+              cluster.index.submit(
+                  new Command.SplitPartition(
+                      from, UUID.randomUUID(), cluster.replicas.group().replicas())))
+          .isInstanceOf(Reply.SplitPartition.Split.class);
+      var restore =
+          List.of("--from", url, "--key", key, "--overwrite", "--yes", "--data", "" + data);
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+          .startsWith("0 ");
+      assertAsDocumented("backup", first.facts(BUCKET), BucketFacts.of(client, BUCKET));
+    }
+  }
 }

@@ -175,8 +175,8 @@ final class StoreAdmin {
         new EventEndpoints(
                 data.index, gateway.destinations(), gateway.notifications()::failures, clock)
             .endpoints());
-    endpoints.putAll(
-        new BackupEndpoints(s3.backup, s3.restores, data.localKey.accessKeyId()).endpoints());
+    var backup = new BackupEndpoints(s3.backup, s3.restores, data.localKey.accessKeyId());
+    endpoints.putAll(backup.endpoints());
     endpoints.putAll(new ImportEndpoints(gateway.identities()).endpoints());
     endpoints.putAll(
         new KeysEndpoints(
@@ -185,6 +185,7 @@ final class StoreAdmin {
                 gateway.replicationTargets(),
                 data.rootKey,
                 keyUses,
+                backup::protecting,
                 clock)
             .endpoints());
     endpoints.putAll(ReencodingEndpoints.of(workers.reencodings));

@@ -9,6 +9,7 @@ import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.setup.text.Terminal;
+import ninebark.gateway.remote.backup.Backup;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Option;
     description = "Back up all objects, users and settings to any S3 store.",
     synopsisSubcommandLabel = "COMMAND")
 public final class BackupCommand extends CommandGroup {
-  private static final Duration DEFAULT_KEEP = Duration.ofDays(30);
+
   private static final Duration MIN_KEEP = Duration.ofHours(1);
 
   private final Map<String, String> environment;
@@ -76,22 +77,30 @@ public final class BackupCommand extends CommandGroup {
           boolean isConfirmed,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    var before =
-        view(server.client()).backup().map(status -> Duration.ofSeconds(status.keepSeconds()));
-    var keep = keepText.map(this::parseKeep).or(() -> before).orElse(DEFAULT_KEEP);
-    if (!isConfirmed && keep.compareTo(before.orElse(keep)) < 0) {
+    var chosen = keepText.map(this::parseKeep);
+    var access = ArchiveOptions.access(to, environment, profile, "--to-profile");
+    var last =
+        AdminJson.read(
+            server
+                .client()
+                .sendSecrets(
+                    BackupEndpoints.KEEP,
+                    Map.of(),
+                    AdminJson.write(access),
+                    ArchiveOptions.TIMEOUT),
+            Backup.DefaultKeep.class);
+    var before = Duration.ofSeconds(last.seconds());
+    var keep = chosen.orElse(before);
+    if (!isConfirmed && last.isInUse() && keep.compareTo(before) < 0) {
       var loss =
           "This deletes the moments that are %s to %s old."
-              .formatted(Amounts.span(keep), Amounts.span(before.orElseThrow()));
+              .formatted(Amounts.span(keep), Amounts.span(before));
       if (!Terminal.confirms(loss + " Go on?")) {
         report(loss + " Nothing was changed: add --yes.");
         return ExitCode.SOFTWARE;
       }
     }
-    var body =
-        AdminJson.write(
-            new BackupEndpoints.Start(
-                ArchiveOptions.access(to, environment, profile, "--to-profile"), keep.toSeconds()));
+    var body = AdminJson.write(new BackupEndpoints.Start(access, keep.toSeconds()));
     int _ =
         server.print(
             admin ->

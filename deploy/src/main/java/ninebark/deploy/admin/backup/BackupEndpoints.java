@@ -3,6 +3,7 @@ package ninebark.deploy.admin.backup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.remote.backup.Backup;
 import ninebark.gateway.remote.backup.Job;
 import ninebark.gateway.remote.backup.RestoreRequest;
@@ -25,6 +26,7 @@ import tools.jackson.core.JacksonException;
 public record BackupEndpoints(Backup backup, Restores restores, String localKeyId) {
   static final String STATUS = "/backup";
   static final String START = "/backup/start";
+  static final String KEEP = "/backup/keep";
   static final String STOP = "/backup/stop";
   static final String LIST = "/backup/list";
   static final String CHECK = "/backup/check";
@@ -47,6 +49,11 @@ public record BackupEndpoints(Backup backup, Restores restores, String localKeyI
             AdminAction.GET_STATUS, refusing(_ -> Response.json(new MomentsView(backup.days())))),
         START,
         local(this::start),
+        KEEP,
+        local(
+            request ->
+                Response.json(
+                    backup.defaultKeep(AdminJson.read(request.document(), ProviderAccess.class)))),
         STOP,
         local(_ -> stop()),
         RESTORE,
@@ -63,12 +70,31 @@ public record BackupEndpoints(Backup backup, Restores restores, String localKeyI
     return AdminEndpoint.post(
         AdminAction.MANAGE_KEYS,
         refusing(
-            request ->
-                request.accessKeyId().equals(localKeyId)
-                    ? handler.handle(request)
-                    : Response.error(
-                        403,
-                        "no access key may do this: run the command on the server's machine, as a user who can read its data folder")));
+            request -> {
+              requireLocal(request, "");
+              return handler.handle(request);
+            }));
+  }
+
+  /**
+   * Returns the handler of a command that could harm the backup. While there is one, it needs the
+   * local key.
+   */
+  public AdminEndpoint.Handler protecting(AdminEndpoint.Handler handler) {
+    return request -> {
+      if (backup.status().isPresent()) {
+        requireLocal(request, " while the store has a backup");
+      }
+      return handler.handle(request);
+    };
+  }
+
+  private void requireLocal(Request request, String when) {
+    if (!request.accessKeyId().equals(localKeyId)) {
+      throw S3Error.ACCESS_DENIED.because(
+          "no access key may do this%s: run the command on the server's machine, as a user who can read its data folder"
+              .formatted(when));
+    }
   }
 
   private static AdminEndpoint.Handler refusing(AdminEndpoint.Handler handler) {

@@ -17,7 +17,8 @@ record BackupView(Optional<BackupStatus> backup) {
       return "This store has no backup. To make one: ninebark backup start --to URL\n";
     }
     var status = backup.get();
-    var text = new StringBuilder(isOk() ? "OK: the backup is current and checked.\n" : "");
+    var checked = status.checked().isPresent() ? " and checked" : "; its first check follows";
+    var text = new StringBuilder(isOk() ? "OK: the backup is current" + checked + ".\n" : "");
     status
         .problems()
         .forEach(

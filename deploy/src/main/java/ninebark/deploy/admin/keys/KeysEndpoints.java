@@ -3,6 +3,7 @@ package ninebark.deploy.admin.keys;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
 import ninebark.gateway.access.identities.Identities;
@@ -31,6 +32,7 @@ public record KeysEndpoints(
     ReplicationTargets replicationTargets,
     RootKey rootKey,
     KeyUseMonitor uses,
+    UnaryOperator<AdminEndpoint.Handler> protectingBackup,
     InstantSource clock) {
   public static final String KEYS = "/keys";
   public static final String DELETE = "/keys/delete";
@@ -52,7 +54,7 @@ public record KeysEndpoints(
         DELETE,
         AdminEndpoint.post(AdminAction.MANAGE_KEYS, this::delete),
         ROTATE,
-        AdminEndpoint.post(AdminAction.MANAGE_KEYS, this::rotate));
+        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::rotate)));
   }
 
   private Response show(Request request) throws IOException {

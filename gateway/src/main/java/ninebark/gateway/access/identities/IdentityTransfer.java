@@ -1,6 +1,7 @@
 package ninebark.gateway.access.identities;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -49,6 +50,34 @@ public record IdentityTransfer(Identities identities, SecretBox secrets) {
           }
         });
     return keys;
+  }
+
+  /**
+   * Returns exported documents whose scheduled deletions of keys wait again from now. A deletion
+   * that this store has scheduled keeps its time.
+   */
+  public Map<String, String> withPostponedDeletions(Map<String, String> documents)
+      throws IOException {
+    var here = keys(export());
+    var result = new HashMap<>(documents);
+    var end =
+        identities
+            .rootKeyRotation()
+            .clock()
+            .instant()
+            .plus(Duration.ofDays(KmsKey.MAX_WAITING_DAYS));
+    keys(documents)
+        .forEach(
+            (name, key) -> {
+              if (key.deletion.isPresent()) {
+                key.deletion =
+                    Optional.ofNullable(here.get(name))
+                        .flatMap(known -> known.deletion)
+                        .or(() -> Optional.of(end));
+                result.put(name, IamResourceFormat.encode(key));
+              }
+            });
+    return result;
   }
 
   private String open(String name, IamResource stored) {

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.remote.provider.ProviderAccess;
 import ninebark.gateway.remote.provider.S3Provider;
@@ -27,9 +28,10 @@ import ninebark.storagenode.background.Worker;
  * shows it. Threads: safe.
  */
 public final class Backup implements Worker.Owner, AutoCloseable {
+  private static final Duration DEFAULT_KEEP = Duration.ofDays(30);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration CHECK_INTERVAL = Duration.ofDays(1);
+
   private static final Duration CHECK_POLL_INTERVAL = Duration.ofMinutes(1);
   private static final Duration CHECK_RETRY_DELAY = Duration.ofHours(1);
 
@@ -56,6 +58,13 @@ public final class Backup implements Worker.Owner, AutoCloseable {
 
   /** The moments of one day, in UTC, that can be restored. */
   public record Day(Instant first, Instant last, int momentCount) {}
+
+  /**
+   * The retention for a start that names none.
+   *
+   * @param isInUse true if the address has moments with it, which a shorter one deletes
+   */
+  public record DefaultKeep(long seconds, boolean isInUse) {}
 
   public Backup(
       ArchiveSource source,
@@ -91,7 +100,20 @@ public final class Backup implements Worker.Owner, AutoCloseable {
    * once.
    */
   public void enable(ProviderAccess access, Duration keep) throws IOException {
-    if (!isRootKeySaved.getAsBoolean()) {
+    requireStartable(access);
+    try (var provider = new S3Provider(access)) {
+      var _ = newestOwn(access, provider);
+      var plan = new BackupPlan(access, keep, provider.hasObjectLock(), clock.instant());
+      var written = state.written(plan);
+      if (written.failure().isPresent()) {
+        state.save(written.withFailure(Optional.empty()));
+      }
+      state.save(plan);
+    }
+  }
+
+  private void requireStartable(ProviderAccess access) throws IOException {
+    if (!state.isRootKeySaved(isRootKeySaved)) {
       throw new IOException(
           "the backup cannot be read without the root key: first run 'ninebark keys backup FILE', and keep that file elsewhere");
     }
@@ -101,24 +123,41 @@ public final class Backup implements Worker.Owner, AutoCloseable {
       throw new IOException(
           "found a backup to " + other.get() + "; first end it with 'ninebark backup stop'");
     }
-    try (var provider = new S3Provider(access)) {
-      provider.createBucket();
-      var archive = new Archive(provider, state.cipher());
-      var times = archive.manifests().navigableKeySet();
-      if (!times.isEmpty()
-          && archive
-              .newest(times, _ -> {})
-              .filter(found -> found.store().equals(source.store()))
-              .isEmpty()) {
-        throw new IOException(access + ": has the backup of another store; choose another folder");
-      }
-      var plan = new BackupPlan(access, keep, provider.hasObjectLock(), clock.instant());
-      var written = state.written(plan);
-      if (written.failure().isPresent()) {
-        state.save(written.withFailure(Optional.empty()));
-      }
-      state.save(plan);
+  }
+
+  /**
+   * Creates the bucket if it is missing, and returns its newest manifest. Refuses the archive of
+   * another store.
+   */
+  private Optional<Manifest> newestOwn(ProviderAccess access, S3Provider provider)
+      throws IOException {
+    provider.createBucket();
+    var archive = new Archive(provider, state.cipher());
+    var times = archive.manifests().navigableKeySet();
+    var newest =
+        archive.newest(times, _ -> {}).filter(found -> found.store().equals(source.store()));
+    if (!times.isEmpty() && newest.isEmpty()) {
+      throw new IOException(access + ": has the backup of another store; choose another folder");
     }
+    return newest;
+  }
+
+  /**
+   * Returns the last retention at this address, or else that of the last started or restored
+   * backup.
+   */
+  public DefaultKeep defaultKeep(ProviderAccess access) throws IOException {
+    requireStartable(access);
+    var last = state.keep();
+    var inUse = last.filter(keep -> keep.url().equals(access.url())).map(BackupState.Keep::time);
+    if (inUse.isEmpty()) {
+      try (var provider = new S3Provider(access)) {
+        inUse = newestOwn(access, provider).flatMap(Manifest::keep);
+      }
+    }
+    return new DefaultKeep(
+        inUse.or(() -> last.map(BackupState.Keep::time)).orElse(DEFAULT_KEEP).toSeconds(),
+        inUse.isPresent());
   }
 
   /** Ends the backup. The provider keeps what it has. */
@@ -137,7 +176,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
                     plan.get(),
                     state.written(plan.get()),
                     state.checked(plan.get()),
-                    isRootKeySaved.getAsBoolean(),
+                    state.isRootKeySaved(isRootKeySaved),
                     clock.instant()));
     lastStatus = status;
     return status;
@@ -198,7 +237,8 @@ public final class Backup implements Worker.Owner, AutoCloseable {
       if (plan.hasObjectLock() && !provider.hasObjectLock()) {
         transcript.problem("the bucket no longer shows Object Lock");
       }
-      new BackupCheck(provider, state, plan, transcript, clock.instant()).run(readsAll);
+      new BackupCheck(provider, state, plan, isRootKeySaved, transcript, clock.instant())
+          .run(readsAll);
     } finally {
       oneCheck.unlock();
     }
@@ -209,12 +249,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
         lastStatus.isPresent() && isBackgroundLeader.getAsBoolean()
             ? state.plan()
             : Optional.<BackupPlan>empty();
-    if (plan.isPresent()
-        && state.written(plan.get()).completeUntil().isPresent()
-        && state
-            .checked(plan.get())
-            .filter(last -> last.time().plus(CHECK_INTERVAL).isAfter(clock.instant()))
-            .isEmpty()) {
+    if (plan.isPresent() && BackupCheck.isDue(plan.get(), state, clock.instant())) {
       check(plan.get(), false, new Transcript());
     }
     return CHECK_POLL_INTERVAL;

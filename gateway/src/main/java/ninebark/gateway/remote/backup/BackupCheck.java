@@ -1,6 +1,7 @@
 package ninebark.gateway.remote.backup;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveFormat;
@@ -35,6 +37,7 @@ final class BackupCheck {
   /** Each pack is read once in so many days. */
   private static final int READ_DAYS = 30;
 
+  private static final Duration INTERVAL = Duration.ofDays(1);
   private static final int SAMPLE_COUNT = 20;
   private static final int SMALL_PACK_BYTES = 1 << 20;
 
@@ -44,6 +47,7 @@ final class BackupCheck {
   private final Archive archive;
   private final BackupState state;
   private final BackupPlan plan;
+  private final BooleanSupplier isRootKeySavedHere;
   private final Transcript transcript;
   private final Instant now;
   private final Optional<BackupState.Checked> last;
@@ -59,14 +63,35 @@ final class BackupCheck {
   private long readBytes;
 
   BackupCheck(
-      Provider provider, BackupState state, BackupPlan plan, Transcript transcript, Instant now)
+      Provider provider,
+      BackupState state,
+      BackupPlan plan,
+      BooleanSupplier isRootKeySavedHere,
+      Transcript transcript,
+      Instant now)
       throws IOException {
     this.archive = new Archive(provider, state.cipher());
     this.state = state;
     this.plan = plan;
+    this.isRootKeySavedHere = isRootKeySavedHere;
     this.transcript = transcript;
     this.now = now;
     last = state.checked(plan);
+  }
+
+  /** Returns true daily, and once after the retention of a locked backup was changed. */
+  static boolean isDue(BackupPlan plan, BackupState state, Instant now) throws IOException {
+    return state.written(plan).completeUntil().isPresent()
+        && state
+            .checked(plan)
+            .map(
+                last ->
+                    Duration.between(last.time(), now).abs().compareTo(INTERVAL) >= 0
+                        || (plan.hasObjectLock()
+                            && last.time().isBefore(plan.requested())
+                            && plan.requested().isBefore(now)
+                            && !last.locks().keep().equals(plan.keep())))
+            .orElse(true);
   }
 
   void run(boolean readsAll) throws IOException {
@@ -97,7 +122,7 @@ final class BackupCheck {
       if (withheld.isEmpty()) {
         throw new IOException("the backup has no manifest yet");
       }
-      save(packs, prunedBefore, Instant.EPOCH);
+      save(packs, prunedBefore, BackupState.Locks.NONE);
       return;
     }
     var kept = new KeptManifests(archive, head.get(), transcript);
@@ -109,8 +134,19 @@ final class BackupCheck {
     }
     checkCatalog(head.get(), packs.keySet());
     restoreSample();
-    boolean mayPrune = kept.isIntact() && withheld.isEmpty();
-    save(packs, mayPrune ? kept.oldest() : prunedBefore, extendLocks(head.get(), packs));
+    var locks = extendLocks(new LockExtension(archive, plan, manifests, packs), head.get(), kept);
+    boolean isKeySaved = state.isRootKeySaved(isRootKeySavedHere);
+    if (!isKeySaved) {
+      transcript.note(
+          "Nothing is pruned until the new root key is saved: ninebark keys backup FILE");
+    }
+    // The retention may have been raised during this check.
+    boolean mayPrune =
+        kept.isIntact()
+            && withheld.isEmpty()
+            && isKeySaved
+            && state.keep().stream().allMatch(keep -> keep.time().equals(plan.keep()));
+    save(packs, mayPrune ? kept.oldest() : prunedBefore, locks);
     transcript.note(
         "Checked %s since %s, %s and %s. Read %s of packs, and decrypted %s."
             .formatted(
@@ -148,7 +184,7 @@ final class BackupCheck {
         throw new DamagedObjectException(
             ArchiveFormat.name(pack), listed.isEmpty() ? "is missing" : "is truncated");
       }
-      if (readsAll || isDue(pack)) {
+      if (readsAll || needsReading(pack)) {
         archive.verify(pack, listed.get().length());
         readBytes += listed.get().length();
         transcript.setProgress(Amounts.bytes(readBytes) + " read");
@@ -162,7 +198,7 @@ final class BackupCheck {
   /**
    * Returns true if the pack's day has come since the last check, or if the pack was damaged then.
    */
-  private boolean isDue(StripeId pack) {
+  private boolean needsReading(StripeId pack) {
     long days = Math.max(1, day(now) - day(last.map(BackupState.Checked::time).orElse(now)));
     return Math.floorMod(day(now) - pack.serial() % READ_DAYS, READ_DAYS) < days
         || last.filter(checked -> checked.damaged().contains(pack)).isPresent();
@@ -229,28 +265,18 @@ final class BackupCheck {
     }
   }
 
-  /** Returns the time until which the packs of the newest manifest are locked. */
-  private Instant extendLocks(Manifest head, Map<StripeId, Provider.Listed> packs) {
-    var before = last.map(BackupState.Checked::lockedUntil).orElse(Instant.EPOCH);
-    var until = plan.lockedUntil(now);
-    if (until.isEmpty()
-        || before.isAfter(now.plus(plan.keep()).plus(BackupPlan.LOCK_MARGIN.dividedBy(3)))) {
-      return before;
-    }
+  private BackupState.Locks extendLocks(
+      LockExtension extension, Manifest head, KeptManifests kept) {
+    var before = last.map(BackupState.Checked::locks).orElse(BackupState.Locks.NONE);
     try {
-      for (var pack : archive.packsOf(head).keySet()) {
-        if (packs.containsKey(pack)) {
-          archive.provider().lock(packs.get(pack), until.get());
-        }
-      }
-      return until.get();
+      return extension.run(before, head, kept, now);
     } catch (IOException refused) {
       transcript.problem("locks were not extended: " + Failures.describe(refused));
       return before;
     }
   }
 
-  private void save(Map<StripeId, Provider.Listed> packs, Instant oldest, Instant lockedUntil)
+  private void save(Map<StripeId, Provider.Listed> packs, Instant oldest, BackupState.Locks locks)
       throws IOException {
     long problemCount = transcript.page(Integer.MAX_VALUE).problemCount();
     var sparse =
@@ -271,7 +297,7 @@ final class BackupCheck {
             neededFirst.limit(MAX_RETIRED).collect(Collectors.toSet()),
             sparse.limit(MAX_RETIRED).collect(Collectors.toSet()),
             oldest,
-            lockedUntil,
+            locks,
             versionCount,
             packs.values().stream().mapToLong(Provider.Listed::length).sum()));
   }

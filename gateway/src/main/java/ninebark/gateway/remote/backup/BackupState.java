@@ -1,10 +1,14 @@
 package ninebark.gateway.remote.backup;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
@@ -22,6 +26,20 @@ record BackupState(Index index, DataCipher cipher) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
   private static final Row<Written> WRITTEN = Row.of("backup/written", Written.class);
   private static final Row<Checked> CHECKED = Row.of("backup/checked", Checked.class);
+  private static final Row<Keep> KEEP = Row.of("backup/keep", Keep.class);
+  private static final Row<String> SAVED_KEY = Row.of("backup/saved-key", String.class);
+
+  /** The last chosen retention. It outlives the plan. */
+  record Keep(String url, Duration time) {}
+
+  /**
+   * The last extension of locks.
+   *
+   * @param head the moments up to this one are locked for the retention {@code keep}
+   */
+  record Locks(Instant extended, Instant head, Duration keep) {
+    static final Locks NONE = new Locks(Instant.EPOCH, Instant.EPOCH, Duration.ZERO);
+  }
 
   private record Row<T>(String name, ArchiveFormat<T> format) {
     static <T> Row<T> of(String name, Class<T> type) {
@@ -56,7 +74,6 @@ record BackupState(Index index, DataCipher cipher) {
    * @param damaged missing or changed packs
    * @param sparse packs to compact
    * @param oldest the oldest kept manifest; those before it may have been pruned
-   * @param lockedUntil the shortest lock of the packs that the newest manifest needs
    */
   record Checked(
       String url,
@@ -66,7 +83,7 @@ record BackupState(Index index, DataCipher cipher) {
       Set<StripeId> damaged,
       Set<StripeId> sparse,
       Instant oldest,
-      Instant lockedUntil,
+      Locks locks,
       long versionCount,
       long storedBytes) {}
 
@@ -88,7 +105,31 @@ record BackupState(Index index, DataCipher cipher) {
   }
 
   void save(BackupPlan plan) throws IOException {
+    save(new Keep(plan.access().url(), plan.keep()));
     write(PLAN, plan);
+  }
+
+  Optional<Keep> keep() throws IOException {
+    return read(KEEP);
+  }
+
+  void save(Keep keep) throws IOException {
+    write(KEEP, keep);
+  }
+
+  /** Returns true if the newest root key was saved at any gateway. Records that for the others. */
+  boolean isRootKeySaved(BooleanSupplier isSavedHere) throws IOException {
+    var label =
+        "fingerprint of the root key for a Ninebark backup".getBytes(StandardCharsets.US_ASCII);
+    var fingerprint = HexFormat.of().formatHex(cipher.with(label).macs(label).getLast());
+    if (read(SAVED_KEY).filter(fingerprint::equals).isPresent()) {
+      return true;
+    }
+    boolean isSaved = isSavedHere.getAsBoolean();
+    if (isSaved) {
+      write(SAVED_KEY, fingerprint);
+    }
+    return isSaved;
   }
 
   void save(Written written) throws IOException {

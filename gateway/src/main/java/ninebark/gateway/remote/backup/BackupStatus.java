@@ -13,8 +13,8 @@ import ninebark.storagenode.units.Amounts;
  * @param completeUntil the backup has all changes before this time
  * @param checked the last check without a problem
  * @param versionCount at the last check, like the next number
- * @param problems empty only if the backup is current, checked, and readable with the saved root
- *     key
+ * @param problems empty only if the backup is current, not overdue for a check, and readable with
+ *     the saved root key
  */
 public record BackupStatus(
     String url,
@@ -29,7 +29,8 @@ public record BackupStatus(
     int unreadableCount,
     Optional<String> failure,
     List<Problem> problems) {
-  private static final Duration LATE = Duration.ofMinutes(5);
+  private static final Duration LATE = Duration.ofMinutes(1);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(15);
   private static final Duration CHECK_OVERDUE = Duration.ofDays(2);
 
   /** A problem, and the action that helps. */
@@ -57,8 +58,17 @@ public record BackupStatus(
               written.completeUntil().isEmpty()
                   ? "is not complete yet"
                   : "is " + Amounts.span(delay) + " behind",
-              "wait, and see 'ninebark backup status'"));
+              "wait: new changes are uploaded after earlier ones, also after a large object"));
     }
+    written
+        .head()
+        .filter(now.plus(MAX_CLOCK_SKEW)::isBefore)
+        .ifPresent(
+            time ->
+                problems.add(
+                    new Problem(
+                        "dates new moments " + time + ", because a clock was ahead",
+                        "correct the clock, then start a backup in another folder")));
     if (written.unreadableCount() > 0) {
       problems.add(
           new Problem(
@@ -75,7 +85,11 @@ public record BackupStatus(
                   + " at its last check",
               "ninebark backup check"));
     } else if (written.completeUntil().isPresent()
-        && checked.filter(last -> last.time().plus(CHECK_OVERDUE).isAfter(now)).isEmpty()) {
+        && checked
+            .map(BackupState.Checked::time)
+            .orElse(plan.requested())
+            .plus(CHECK_OVERDUE)
+            .isBefore(now)) {
       problems.add(new Problem("has no recent check", "ninebark backup check"));
     }
     if (!isRootKeySaved) {

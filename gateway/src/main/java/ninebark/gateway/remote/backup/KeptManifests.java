@@ -5,13 +5,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.archive.ManifestWriter;
 import ninebark.gateway.remote.provider.DamagedObjectException;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.units.Amounts;
@@ -21,11 +24,14 @@ import ninebark.storagenode.units.Amounts;
  * Threads: one.
  */
 final class KeptManifests {
+  /** A longer time between two manifests counts only this much: the clock may have jumped. */
+  private static final Duration MAX_STEP = ManifestWriter.IDLE_INTERVAL.multipliedBy(2);
+
   private final Archive archive;
   private final Transcript transcript;
   private final Map<StripeId, Long> minLengths = new HashMap<>();
+  private final NavigableMap<Instant, Duration> retentions = new TreeMap<>();
   private Manifest oldest;
-  private int count = 1;
   private boolean isIntact = true;
 
   KeptManifests(Archive archive, Manifest head, Transcript transcript) {
@@ -53,9 +59,11 @@ final class KeptManifests {
         if (!oldest.previous().equals(Optional.of(time))) {
           addInherited();
         }
+        var skipped = Duration.between(time, oldest.time()).minus(MAX_STEP);
+        start = skipped.isPositive() ? start.minus(skipped) : start;
         oldest = found.get();
         add(oldest, expected);
-        transcript.setProgress(Amounts.count(++count, "manifest") + " verified");
+        transcript.setProgress(Amounts.count(count(), "manifest") + " verified");
       }
     }
     addInherited();
@@ -72,6 +80,7 @@ final class KeptManifests {
   }
 
   private void add(Manifest manifest, Set<Instant> expected) {
+    retentions.put(manifest.time(), manifest.keep().orElse(Duration.ZERO));
     expected.remove(manifest.time());
     manifest.previous().ifPresent(expected::add);
     manifest.newPacks().forEach((pack, length) -> minLengths.merge(pack, length, Math::max));
@@ -101,7 +110,12 @@ final class KeptManifests {
   }
 
   int count() {
-    return count;
+    return retentions.size();
+  }
+
+  /** Returns the retention with which each kept manifest was written. */
+  NavigableMap<Instant, Duration> retentions() {
+    return retentions;
   }
 
   /** Returns false if further packs may be needed, so that nothing may be pruned. */

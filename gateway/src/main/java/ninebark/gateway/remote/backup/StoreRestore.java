@@ -51,10 +51,14 @@ final class StoreRestore {
     transcript.note("Restoring the state of " + manifest.time() + ".");
     var settings = archive.settings(manifest);
     var buckets = scope.select(settings);
-    var identities = archive.identities(settings);
+    var identities = target.identities().withPostponedDeletions(archive.identities(settings));
     adoptRootKey();
     if (scope.bucket().isEmpty()) {
       restoreIdentities(identities);
+      var state = new BackupState(target.index(), target.cipher());
+      if (manifest.keep().isPresent() && state.keep().isEmpty()) {
+        state.save(new BackupState.Keep("", manifest.keep().get()));
+      }
     }
     var catalog = new Catalog(archive, manifest.runs(), transcript::problem);
     var versions = new VersionRestore(target, archive, catalog, request.overwrites(), transcript);
@@ -70,6 +74,14 @@ final class StoreRestore {
       }
     }
     restoreKmsKeys(identities, versions.kmsKeys());
+    for (var key : target.identities().identities().keys()) {
+      if (key.deletion.isPresent()
+          && (scope.bucket().isEmpty() || versions.kmsKeys().contains(key.arn))) {
+        transcript.note(
+            "KMS key %1$s: is unusable, and will be destroyed at %2$s. To keep it and its objects: aws kms cancel-key-deletion --key-id %1$s, then enable-key"
+                .formatted(key.name, key.deletion.get()));
+      }
+    }
     transcript.note(versions.summary());
   }
 

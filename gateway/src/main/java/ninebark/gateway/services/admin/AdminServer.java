@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import ninebark.gateway.access.principal.Principal;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 import ninebark.gateway.http.ClientMemory;
 import ninebark.gateway.http.Exchange;
@@ -229,6 +230,12 @@ public final class AdminServer implements HttpService {
       response =
           AdminEndpoint.Response.error(503, "not available now: " + Failures.describe(unavailable));
     }
+    if (endpoint.isPost()
+        && response.status() >= 400
+        && call.principal() instanceof Principal.Authenticated) {
+      LOG.info(
+          "{} was refused or has failed: status {}", exchange.target().path(), response.status());
+    }
     var requestId = RequestIds.next();
     audit(exchange, endpoint, call, requestId, response.status()).ifPresent(endpoints.audit::add);
     exchange.respond(
@@ -282,7 +289,7 @@ public final class AdminServer implements HttpService {
     }
     if (endpoint.isPost()) {
       LOG.info(
-          "{} by {} with access key {}",
+          "{} requested by {} with access key {}",
           exchange.target().path(),
           accepted.principal().caller().arn(),
           accepted.principal().accessKeyId());

@@ -1,9 +1,12 @@
 import {admin, command, may} from './api.js';
 import {Loaded, Source, State, Table, html, useData} from './components.js';
-import {ago, number, span, time} from './format.js';
+import {ago, number, span} from './format.js';
 import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 5;
+
+/** Returns a time in UTC, as `restore --at` takes it. */
+const moment = instant => `${new Date(instant).toISOString().slice(0, 19)}Z`;
 
 /** The backup: how current it is, its check, and the moments that it keeps. */
 export default function Backup() {
@@ -20,10 +23,10 @@ function Status({backup}) {
   const rights = useData(() => may(['ninebark:ManageBackgroundWork'], ['ninebark:InspectObjects']));
   return html`<section class="panel"><div class="head"><h2>${backup.url}</h2>
       ${rights.data?.every(Boolean) && html`<button onClick=${() => setCheckCount(checkCount + 1)}>Check now</button>`}</div>
-    <ul class="findings">${backup.problems.length === 0 && html`<li><${State} level="ok">The backup is current and checked<//></li>`}
+    <ul class="findings">${backup.problems.length === 0 && html`<li><${State} level="ok">The backup is current${backup.checked ? ' and checked' : '; its first check follows'}<//></li>`}
       ${backup.problems.map(({what, remedy}) => html`<li><${State} level="warning">The backup ${what}<//><p class="quiet">${remedy}</p></li>`)}</ul>
     <${Table} caption="Backup" rows=${[{key: backup.url}]} columns=${[
-      {name: 'changes until', of: () => (backup.completeUntil ? time(backup.completeUntil, true) : 'not yet')},
+      {name: 'changes until', of: () => (backup.completeUntil ? moment(backup.completeUntil) : 'not yet')},
       {name: 'check passed', of: () => (backup.checked ? ago(backup.checked) : 'not yet')},
       {name: 'retention', of: () => span(backup.keepSeconds)},
       {name: 'Object Lock', of: () => (backup.hasObjectLock ? 'on' : 'off')},
@@ -48,8 +51,8 @@ function Moments() {
   const list = useData(() => admin('/backup/list'));
   return html`<section class="panel"><h2>Moments that can be restored</h2><${Loaded} from=${list}>${({days}) => html`
     <${Table} caption="Moments" rows=${days.toReversed().map(day => ({...day, key: day.first}))} empty="None yet." columns=${[
-      {name: 'from', of: day => time(day.first, true)},
-      {name: 'to', of: day => time(day.last, true)},
+      {name: 'from', of: day => moment(day.first)},
+      {name: 'to', of: day => moment(day.last)},
       {name: 'moments', number: true, of: day => number(day.momentCount)},
     ]} />`}<//>
     <${Source} command="backup list" />

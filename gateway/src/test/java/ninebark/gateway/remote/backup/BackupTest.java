@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,6 +22,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.TestStore;
+import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.gateway.access.identities.SecretBox;
@@ -33,13 +37,16 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
+import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
+import ninebark.metadata.LockSettings;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.Versioning;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.RootKeys;
@@ -56,11 +63,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BackupTest {
   private static final byte[] ROOT_KEY = new byte[RootKeys.KEY_BYTES];
   private static final String BUCKET = "payroll";
-  private static final Duration KEEP = Duration.ofDays(4);
+  private static final Duration KEEP = Duration.ofHours(20);
+  private static final Path GOLDEN = Path.of("src/test/resources/golden/archive.txt");
 
   private Instant now = Instant.parse("2027-01-01T00:00:00Z");
-  private final BackupPlan plan =
-      new BackupPlan(new ProviderAccess("memory", "", ""), KEEP, false, now);
+  private boolean isKeySaved = true;
+  private BackupPlan plan = new BackupPlan(new ProviderAccess("memory", "", ""), KEEP, false, now);
   private final DataCipher cipher = new DataCipher(ROOT_KEY);
   private final MemoryProvider provider = new MemoryProvider();
   private final MemoryStripes stripes = new MemoryStripes(1 << 20);
@@ -147,21 +155,40 @@ class BackupTest {
     return now.plusSeconds(59);
   }
 
+  private void runFor(Duration time) throws IOException {
+    for (long hour = 0; hour < time.toHours(); hour++) {
+      now = now.plus(Duration.ofHours(1));
+      backUp();
+    }
+  }
+
+  private List<String> problems() throws IOException {
+    return BackupStatus.of(plan, state.written(plan), state.checked(plan), true, now)
+        .problems()
+        .stream()
+        .map(BackupStatus.Problem::what)
+        .toList();
+  }
+
   private Transcript.Page check() throws IOException {
     var transcript = new Transcript();
-    new BackupCheck(provider, state, plan, transcript, now).run(true);
+    new BackupCheck(provider, state, plan, () -> isKeySaved, transcript, now).run(true);
     return transcript.page(0);
   }
 
   private Restored restore(Instant moment) throws Exception {
-    var target = newStore();
+    return restore(newStore(), moment, false);
+  }
+
+  private Restored restore(RestoreTarget target, Instant moment, boolean overwrites)
+      throws Exception {
     var transcript = new Transcript();
     var request =
         new RestoreRequest(
             plan.access(),
             new RestoreScope(Optional.of(moment), Optional.empty(), ""),
             List.of(),
-            false);
+            overwrites);
     try {
       new StoreRestore(target, request, provider, transcript).run();
     } catch (IOException failure) {
@@ -211,7 +238,7 @@ class BackupTest {
     var random = new Random(1);
     var moments = new TreeMap<Instant, Map<String, String>>();
     for (int round = 0; round < 90; round++) {
-      now = now.plus(Duration.ofHours(round < 60 ? 5 : 0));
+      now = now.plus(Duration.ofHours(round < 60 ? 1 : 0));
       put("k" + random.nextInt(40), "round " + round);
       delete("k" + random.nextInt(40));
       provider.changesLeft.set(random.nextInt(8));
@@ -338,8 +365,7 @@ class BackupTest {
     backUp();
     delete("deleted");
     for (int i = 0; i < 4; i++) {
-      now = now.plus(KEEP);
-      backUp();
+      runFor(KEEP);
       assertClean(check());
     }
     assertThat(storedBytes()).isLessThan(16_000);
@@ -382,6 +408,174 @@ class BackupTest {
     assertThat(provider.requestCount).hasValueLessThan(30);
     assertThat(check().toString())
         .contains("was planted", "Checked 2 manifests", "Pruned 10000 of");
+  }
+
+  @Test
+  void nothing_is_pruned_until_the_root_key_is_saved_at_any_gateway() throws Exception {
+    isKeySaved = false;
+    put("salaries", "text");
+    var first = backUp();
+    runFor(KEEP.multipliedBy(2));
+    assertThat(check().toString()).contains("Nothing is pruned");
+    assertRestores(first, expected);
+    assertThat(state.isRootKeySaved(() -> true)).isTrue();
+    assertThat(check().toString()).contains("Pruned");
+  }
+
+  @Test
+  void a_clock_that_jumps_ahead_prunes_nothing_and_is_reported() throws Exception {
+    put("salaries", "old");
+    var first = backUp();
+    put("salaries", "new");
+    var rightTime = backUp();
+    now = now.plus(Duration.ofDays(400));
+    backUp();
+    assertClean(check());
+    assertRestores(first, Map.of("salaries", "old"));
+
+    now = rightTime;
+    put("bonus", "none");
+    backUp();
+    assertThat(problems()).singleElement().asString().contains("a clock was ahead");
+    assertThat(BackupCheck.isDue(plan, state, now)).isTrue();
+    assertClean(check());
+    assertRestores(Instant.MAX, expected);
+  }
+
+  @Test
+  void each_moment_is_locked_for_the_retention_after_that_is_lowered_or_raised() throws Exception {
+    for (int days : List.of(100, 3, 40)) {
+      var keep = Duration.ofDays(days);
+      plan = new BackupPlan(plan.access(), keep, true, now.plusSeconds(1));
+      put("kept " + days, "text");
+      for (int day = 0; day < 14; day++) {
+        now = now.plus(Duration.ofDays(Math.min(day, 1)));
+        put("changed", "day " + day);
+        backUp();
+        assertThat(BackupCheck.isDue(plan, state, now)).isTrue();
+        assertClean(check());
+        assertThat(BackupCheck.isDue(plan, state, now)).isFalse();
+        assertLocked(keep);
+      }
+    }
+  }
+
+  private void assertLocked(Duration keep) throws IOException {
+    var archive = new Archive(provider, cipher);
+    for (var each : archive.manifests().tailMap(now.minus(keep)).entrySet()) {
+      var end = each.getKey().plus(keep);
+      assertThat(provider.locks.get(each.getValue().name())).isAfter(end);
+      for (var pack :
+          archive.packsOf(archive.manifest(each.getKey(), _ -> {}).orElseThrow()).keySet()) {
+        assertThat(provider.locks.get(ArchiveFormat.name(pack))).isAfter(end);
+      }
+    }
+  }
+
+  @Test
+  void the_status_warns_after_a_minute_of_delay_and_after_two_days_without_a_check()
+      throws Exception {
+    backUp();
+    assertThat(problems()).isEmpty();
+    now = now.plusSeconds(61);
+    assertThat(problems()).singleElement().asString().endsWith("behind");
+    now = now.plus(Duration.ofDays(2));
+    backUp();
+    assertThat(problems()).containsExactly("has no recent check");
+  }
+
+  @Test
+  void a_restored_kms_key_waits_again_for_its_deletion() throws Exception {
+    var identities = store.identities().identities();
+    var _ =
+        identities.change(
+            TestStore.ROOT,
+            draft -> {
+              var key = new IamResource.KmsKey();
+              key.name = "key";
+              key.arn = "arn:aws:kms:here:1:key/key";
+              key.sealedObjectSecret =
+                  store.identities().secrets().seal(SecretBox.Purpose.KMS_KEY, "secret");
+              key.scheduleDeletion(now, 7);
+              draft.add(key);
+              return key;
+            });
+    var moment = backUp();
+    now = now.plus(Duration.ofDays(8));
+    var end = now.plus(Duration.ofDays(30));
+    var target = newStore();
+    for (int i = 0; i < 2; i++) {
+      var report = restore(target, moment, false).report;
+      assertClean(report);
+      assertThat(report.toString()).contains("destroyed at " + end);
+      assertThat(target.identities().identities().keys())
+          .extracting(key -> key.deletion)
+          .containsExactly(Optional.of(end));
+      now = now.plusSeconds(60);
+    }
+  }
+
+  @Test
+  void a_bucket_without_object_lock_gets_it_with_overwrite_and_is_refused_otherwise()
+      throws Exception {
+    put("salaries", "text");
+    store.index().submit(new Command.SetVersioning(bucket, Versioning.ENABLED));
+    store.index().submit(new Command.SetLockSettings(bucket, new LockSettings(Optional.empty())));
+    store
+        .index()
+        .submit(
+            new Command.SetLegalHold(
+                bucket, new ObjectKey("salaries"), VersionSelector.CURRENT, true));
+    var moment = backUp();
+    createStore();
+    put("salaries", "ransom");
+    store.index().submit(new Command.SetVersioning(bucket, Versioning.SUSPENDED));
+
+    var refused = restore(store, moment, false);
+    assertThat(refused.report.toString()).contains("has no Object Lock here");
+    assertThat(refused.objects).isEqualTo(expected);
+    var restored = restore(store, moment, true);
+    assertClean(restored.report);
+    assertThat(restored.objects).isEqualTo(Map.of("salaries", "text"));
+    assertThat(
+            store
+                .index()
+                .query(new Query.ReadObject(bucket, new ObjectKey("salaries")))
+                .hit()
+                .orElseThrow()
+                .info()
+                .lock()
+                .legalHold())
+        .isTrue();
+  }
+
+  /** After an intended change of the format, run it with {@code -Dninebark.golden=write}. */
+  @Test
+  void the_golden_archive_is_restored() throws Exception {
+    if ("write".equals(System.getProperty("ninebark.golden"))) {
+      store
+          .index()
+          .submit(new Command.PutDocument(bucket, DocumentName.of("tagging"), "<Tagging/>"));
+      put("deleted", "text");
+      putStriped("large", 100);
+      backUp();
+      delete("deleted");
+      put("salaries", "text");
+      backUp();
+      Files.write(
+          GOLDEN,
+          provider.objects.entrySet().stream()
+              .map(each -> each.getKey() + " " + HexFormat.of().formatHex(each.getValue()))
+              .toList());
+    }
+    Files.readAllLines(GOLDEN).stream()
+        .map(line -> line.split(" ", 2))
+        .forEach(fields -> provider.objects.put(fields[0], HexFormat.of().parseHex(fields[1])));
+    assertRestores(Instant.MAX, Map.of("large", "striped", "salaries", "text"));
+    var archive = new Archive(provider, cipher);
+    for (var pack : archive.packs().entrySet()) {
+      archive.verify(pack.getKey(), pack.getValue().length());
+    }
   }
 
   @Tag("gate")

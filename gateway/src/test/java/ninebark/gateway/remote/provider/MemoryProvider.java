@@ -6,15 +6,20 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BinaryOperator;
 
 /** A provider in memory, whose objects a test may change. */
 public final class MemoryProvider implements Provider {
   public final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  public final Map<String, Instant> locks = new ConcurrentHashMap<>();
   public final AtomicInteger requestCount = new AtomicInteger();
 
   /** Changes that still get a response. The next one has its effect, but fails. */
@@ -33,6 +38,7 @@ public final class MemoryProvider implements Provider {
     var bytes = new ByteArrayOutputStream();
     content.forEach(bytes::writeBytes);
     assertThat(objects.putIfAbsent(name, bytes.toByteArray())).as(name).isNull();
+    lockedUntil.ifPresent(until -> locks.put(name, until));
     respond();
   }
 
@@ -64,7 +70,7 @@ public final class MemoryProvider implements Provider {
 
   @Override
   public void lock(Listed object, Instant until) {
-    throw new UnsupportedOperationException();
+    locks.merge(object.name(), until, BinaryOperator.maxBy(Comparator.naturalOrder()));
   }
 
   @Override
