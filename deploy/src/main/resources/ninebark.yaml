@@ -31,7 +31,7 @@ disk:
   reserve-bytes: 256 MiB
   # Maximum bytes used of each disk; null for all. Set it when disks share a file system.
   capacity-bytes: null
-# Labels of disks, which storage classes can require: {fast: [node-1, 3f2a]}. Name a node, or the beginning of a disk id.
+# Labels instead of the detected flash and hdd: {hdd: [/mnt/d1, node-1, 3f2a]}. Name a folder, a node, or the beginning of a disk id.
 device-classes: {}
 
 # ---- Access ----
@@ -196,7 +196,7 @@ classes:
     survives-disks-count: null
     # AZs that may fail together without data loss.
     survives-azs-count: 1
-    # Use only disks with this label, see device-classes; null for all disks.
+    # Use only disks with this label, see device-classes; null for the label with the most space, for archives hdd.
     device-class: null
     # zstd compresses new objects where it saves space; null for none. 'ninebark reencode' compresses old ones.
     compression: null
@@ -215,9 +215,11 @@ classes:
   GLACIER_IR: {}
   # An archive. Its objects stay on the disks, so that a restore needs no delay.
   GLACIER:
+    compression: zstd
     archive: {expedited: 0 s, standard: 0 s, bulk: 0 s}
   # The cheapest archive, without expedited restores.
   DEEP_ARCHIVE:
+    compression: zstd
     archive: {expedited: null, standard: 0 s, bulk: 0 s}
 
 # ---- One process of a cluster ----

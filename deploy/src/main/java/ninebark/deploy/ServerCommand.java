@@ -33,6 +33,7 @@ import ninebark.deploy.setup.minio.DriveArguments;
 import ninebark.deploy.setup.minio.MinioCertificates;
 import ninebark.deploy.setup.minio.MinioVariables;
 import ninebark.deploy.setup.plan.ClusterIdentity;
+import ninebark.deploy.setup.plan.DataFolderMove;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.erasure.Codecs;
@@ -216,6 +217,9 @@ final class ServerCommand implements Callable<Integer> {
   }
 
   private int serve(NinebarkConfig settings, Set<ProcessRole> parsed) throws Exception {
+    if (parsed.isEmpty()) {
+      DataFolderMove.run(settings);
+    }
     var signal = new StopSignal();
     try {
       while (!serveUntilEnd(settings, parsed, signal)) {

@@ -191,7 +191,7 @@ public final class Gateway implements Worker.Owner {
             new IndexSnapshots.Storage(
                 stripes,
                 StorageClasses.STANDARD,
-                () -> classes.kind(StorageClasses.STANDARD).scheme(),
+                () -> classes.kind(StorageClasses.STANDARD),
                 contentIds),
             clock);
     var identities = Identities.open(accounts, index, secrets, copies::store, clock);

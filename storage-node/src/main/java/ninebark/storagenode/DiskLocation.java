@@ -8,7 +8,7 @@ import ninebark.storagenode.file.Drive;
  * The position of a disk in the topology AZ > rack > node > disk.
  *
  * @param weight the disk's share of new data relative to other disks; usually its size in bytes
- * @param deviceClass the operator's label for the kind of device; empty if there is none
+ * @param deviceClass the label for the kind of device, configured or detected; empty if unknown
  * @param incarnation the random id of the disk's store. A disk with another incarnation was emptied
  *     or replaced and has lost its shards
  * @param drive the last known device and mount point

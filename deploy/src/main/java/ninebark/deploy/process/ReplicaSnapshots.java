@@ -13,7 +13,6 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.NewDisks;
-import ninebark.erasure.Scheme;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.Index;
 import ninebark.metadata.PartitionBounds;
@@ -23,6 +22,7 @@ import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.stripe.StripeStore;
@@ -45,9 +45,9 @@ final class ReplicaSnapshots {
   /**
    * The cluster map of the current snapshot, with connections to its disks.
    *
-   * @param scheme that of its files; finding it takes long in a large cluster
+   * @param kind that of its files; finding it takes long in a large cluster
    */
-  private record Connection(ClusterMap map, Disks disks, Scheme scheme) {}
+  private record Connection(ClusterMap map, Disks disks, StripeKind kind) {}
 
   private volatile Optional<Connection> connection = Optional.empty();
 
@@ -94,7 +94,7 @@ final class ReplicaSnapshots {
                 new IndexSnapshots.Storage(
                     stripes,
                     StorageClasses.STANDARD,
-                    () -> copies.connection().scheme,
+                    () -> copies.connection().kind,
                     () -> random.nextLong() & Long.MAX_VALUE),
                 data.cluster(),
                 config.snapshots(),
@@ -124,8 +124,8 @@ final class ReplicaSnapshots {
             .query(new Query.ReadClusterMap())
             .orElseThrow(() -> new IOException("no gateway has published a cluster map yet"));
     nodes.setJoinedNodes(NewDisks.joinedNodes(map));
-    var scheme = ClusterPlan.classes(map, config).kind(StorageClasses.STANDARD).scheme();
-    connection = Optional.of(new Connection(map, nodes.disks(map.disks()), scheme));
+    var kind = ClusterPlan.classes(map, config).kind(StorageClasses.STANDARD);
+    connection = Optional.of(new Connection(map, nodes.disks(map.disks()), kind));
     creationTimes.setGcWatermark(replica.query(new Query.ReadGcWatermark()));
   }
 

@@ -33,11 +33,7 @@ public final class StartupText {
     store.websiteAddress().ifPresent(address -> line(text, "websites", store.url(address)));
     line(text, "data", store.data().root().toAbsolutePath().normalize().toString());
     if (!store.diskFolders().isEmpty()) {
-      line(
-          text,
-          "",
-          "(index and keys"
-              + (store.hasMirroredIndex() ? ", with copies on other disks)" : ", without a copy)"));
+      line(text, "", "(index and keys" + store.indexPlace() + ")");
       line(
           text,
           "disks",

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +26,7 @@ import ninebark.erasure.Codecs;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.wire.StorageNodes;
 
 /**
@@ -157,13 +157,26 @@ public final class Store implements AutoCloseable {
   }
 
   List<String> guarantees() {
-    var sentences =
-        new ArrayList<>(ClusterPlan.sentences(data.map.get(), data.classes, data.nodes.isEmpty()));
     // Disks on one device fail together, which the calculation does not know.
-    if (data.nodes.isPresent() || devices().size() > 1) {
-      sentences.add(admin.durability.sentence(StorageClasses.STANDARD));
-    }
-    return sentences;
+    boolean hasDrives = data.nodes.isPresent() || devices().size() > 1;
+    return ClusterPlan.sentences(
+        data.map.get(),
+        data.classes,
+        data.nodes.isEmpty(),
+        name -> hasDrives ? Optional.of(admin.durability.sentence(name)) : Optional.empty());
+  }
+
+  /** Returns where a single server keeps its index and the mirrors. */
+  String indexPlace() {
+    var mirrors = data.mirrors.orElseThrow();
+    return data.indexDrives.describe(Drives.of(data.folder.root()))
+        + (hasMirroredIndex()
+            ? ", with copies on other disks"
+            : mirrors.state().missingCount() > 0
+                ? ", whose copies are being made"
+                : mirrors.state().isMirrored()
+                    ? ", with a copy on the same drive"
+                    : ", without a copy");
   }
 
   /** Fails all requests that change the index, because it has failed. The store must be closed. */

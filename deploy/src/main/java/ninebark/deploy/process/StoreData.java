@@ -23,6 +23,7 @@ import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.plan.IndexBootstrapGuard;
+import ninebark.deploy.setup.plan.IndexDrives;
 import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.plan.NewDisks;
 import ninebark.gateway.access.Account;
@@ -64,6 +65,7 @@ final class StoreData {
   private final OpenResources resources;
 
   final DataFolder folder;
+  final IndexDrives indexDrives;
   final RootCredentials credentials;
   final ClientKey localKey;
   final RootKey rootKey;
@@ -133,9 +135,10 @@ final class StoreData {
     }
     classes = ClusterPlan.classes(map.get(), config);
     connectJoinedNodes(map.get());
+    indexDrives = IndexDrives.of(config);
     var newDisks = openDisks(memory);
     disks = newDisks.disks();
-    joiningDisks = newDisks.joining();
+    joiningDisks = NewDisks.labelled(newDisks.joining(), config);
     creationTimes = new StripeClock(clock);
     creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
   }
@@ -199,7 +202,7 @@ final class StoreData {
         resources.add(
             LocalDisks.open(
                 folder.root(), folder.cluster(), map.get().disks(), config.disk(), memory, meters));
-    resources.add(mirrors.orElseThrow()).start(local::sound);
+    resources.add(mirrors.orElseThrow()).start(local::sound, indexDrives::isPreferred);
     return new OpenDisks(local, NewDisks.ofServer(local));
   }
 

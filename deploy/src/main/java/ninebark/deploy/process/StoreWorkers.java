@@ -232,7 +232,7 @@ final class StoreWorkers {
         new IndexSnapshots.Storage(
             ownStripes,
             StorageClasses.STANDARD,
-            () -> data.classes.kind(StorageClasses.STANDARD).scheme(),
+            () -> data.classes.kind(StorageClasses.STANDARD),
             this::newContentId),
         data.folder.cluster(),
         config.snapshots(),

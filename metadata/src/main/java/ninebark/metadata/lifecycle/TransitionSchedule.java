@@ -18,7 +18,7 @@ final class TransitionSchedule {
     }
   }
 
-  /** Of simultaneous steps the coldest applies, and then the first in the document. */
+  /** The coldest of simultaneous steps applies, and then the first in the document. */
   private static final Comparator<Step> ORDER =
       Comparator.comparing(Step::at).thenComparingInt(step -> -ClassOrder.rank(step.target()));
 

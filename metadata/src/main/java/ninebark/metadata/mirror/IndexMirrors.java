@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.metadata.DamagedIndexException;
@@ -86,6 +87,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private final Path home;
   private final RocksMemory memory;
   private volatile Supplier<List<DiskLocation>> disks;
+  private volatile Predicate<Drive> isFast = _ -> false;
+
+  /** Disks that have passed their mirrors to faster ones, and still have the files. */
+  private final Set<DiskId> relieved = ConcurrentHashMap.newKeySet();
 
   /** The mirrors of the set. */
   private final List<Mirror> mirrors = new CopyOnWriteArrayList<>();
@@ -609,8 +614,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * or the index is large.
    *
    * @param source returns the disks that accept writes
+   * @param fast selects the drives that get the mirrors as long as they have room
    */
-  public void start(Supplier<List<DiskLocation>> source) throws IOException {
+  public void start(Supplier<List<DiskLocation>> source, Predicate<Drive> fast) throws IOException {
+    isFast = fast;
     disks = source;
     loop.orElseThrow().start();
     homeCheck.orElseThrow().start();
@@ -677,7 +684,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     requireInUse();
     drop(mirror);
     if (mirrors.remove(mirror)) {
-      LOG.atLevel(mirror.sharesDevice() ? Level.INFO : Level.ERROR)
+      LOG.atLevel(
+              mirror.sharesDevice() || relieved.contains(mirror.disk()) ? Level.INFO : Level.ERROR)
           .log("disk {} no longer has a mirror of the index: {}", mirror.disk(), reason);
       publishSet();
     }
@@ -693,9 +701,12 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns the disks that may get a mirror, the most reliable ones first. */
-  private synchronized List<DiskLocation> candidates(Collection<DiskLocation> usable) {
+  private synchronized List<DiskLocation> candidates(
+      Collection<DiskLocation> usable, List<DiskId> fast) {
     return usable.stream()
-        .sorted(Comparator.comparingInt(disk -> failed.indexOf(disk.disk())))
+        .sorted(
+            Comparator.comparingInt((DiskLocation disk) -> failed.indexOf(disk.disk()))
+                .thenComparing(disk -> !fast.contains(disk.disk())))
         .toList();
   }
 
@@ -804,11 +815,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       }
     }
     dropped.removeIf(mirror -> !mirror.isInUse());
-    for (var disk : candidates(devices.values())) {
-      if (mirrors.size() + joining.size() < MIRROR_COUNT && !isUsed(disk)) {
-        join(disk);
-      }
-    }
+    assign(devices.values());
     if (hasUnusedFiles && dropped.isEmpty()) {
       deleteUnusedFiles();
       hasUnusedFiles = false;
@@ -825,10 +832,48 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return mirrors.isEmpty() && !joining.isEmpty() ? FIRST_POLL_INTERVAL : POLL_INTERVAL;
   }
 
-  /** Deletes mirrors that are no longer used from the replica's own device. */
+  /**
+   * Creates missing mirrors. One on a fast drive replaces one on a slow drive when it is complete.
+   */
+  private void assign(Collection<DiskLocation> usable) throws IOException {
+    var fast =
+        usable.stream()
+            .filter(disk -> isFast.test(disk.drive()) && (isUsed(disk) || hasRoom(disk)))
+            .map(DiskLocation::disk)
+            .toList();
+    var slow = mirrors.stream().filter(mirror -> !fast.contains(mirror.disk())).findFirst();
+    if (mirrors.size() > MIRROR_COUNT) {
+      var surplus = slow.orElseGet(mirrors::getFirst);
+      relieved.add(surplus.disk());
+      remove(surplus, "a faster drive has taken it");
+      return;
+    }
+    for (var disk : candidates(usable, fast)) {
+      boolean isBetter = slow.isPresent() && fast.contains(disk.disk()) && !hasFailed(disk);
+      if (mirrors.size() + joining.size() < MIRROR_COUNT + (isBetter ? 1 : 0) && !isUsed(disk)) {
+        join(disk);
+      }
+    }
+  }
+
+  private boolean hasRoom(DiskLocation disk) {
+    return folder(disk).toFile().getUsableSpace() > SPARE_BYTES + mirrorBytes();
+  }
+
+  private long mirrorBytes() {
+    return Mirror.MAX_LOG_BYTES + Folders.fileBytes(home.resolve("rows"));
+  }
+
+  private synchronized boolean hasFailed(DiskLocation disk) {
+    return failed.contains(disk.disk());
+  }
+
+  /**
+   * Deletes mirrors that are no longer used from the replica's own device and from relieved disks.
+   */
   private void deleteUnusedFiles() throws IOException {
     for (var disk : disks.get()) {
-      if (!isUsed(disk) && sharesDevice(disk)) {
+      if (!isUsed(disk) && (relieved.remove(disk.disk()) || sharesDevice(disk))) {
         Mirror.delete(mirrorFolder(disk));
       }
     }
@@ -852,7 +897,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       return false;
     }
     long free = Folders.fileSystem(home).getUsableSpace();
-    long needed = exists ? 0 : Mirror.MAX_LOG_BYTES + Folders.fileBytes(home.resolve("rows"));
+    long needed = exists ? 0 : mirrorBytes();
     return free > SPARE_BYTES + needed;
   }
 

@@ -22,7 +22,6 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -37,6 +36,7 @@ import ninebark.metadata.snapshot.Snapshot.StoredFile;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Worker;
@@ -121,11 +121,11 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
   /**
    * Destination of the snapshots.
    *
-   * @param scheme returns the scheme for the next snapshot
+   * @param kind returns the scheme and device class for the next snapshot
    * @param contentIds random 63-bit numbers
    */
   public record Storage(
-      Stripes stripes, String storageClass, Supplier<Scheme> scheme, LongSupplier contentIds) {}
+      Stripes stripes, String storageClass, Supplier<StripeKind> kind, LongSupplier contentIds) {}
 
   /**
    * @param work a folder that nothing else uses, on the file system of the index

@@ -100,7 +100,7 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
     var owner =
         new StripeOwner(
             SnapshotNames.OWNER_BUCKET, key.value(), storage.contentIds().getAsLong(), 0);
-    try (var writer = storage.stripes().write(owner, storage.scheme().get());
+    try (var writer = storage.stripes().write(owner, storage.kind().get().withoutCompression());
         var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(BUFFER_BYTES).asByteBuffer();
       while (bytes.read(buffer) >= 0) {

@@ -53,6 +53,9 @@ class IndexMirrorsTest {
   /** Names of the disks that are on the drive of the replica. */
   private Set<String> sharing = Set.of();
 
+  /** Serial numbers of the SSDs. */
+  private Set<String> fast = Set.of();
+
   /** Disks that are listed although their folders are gone. */
   private List<DiskLocation> absent = List.of();
 
@@ -121,7 +124,7 @@ class IndexMirrorsTest {
             InstantSource.system(),
             new SimpleMeterRegistry(),
             panic);
-    mirrors.start(this::disks);
+    mirrors.start(this::disks, drive -> fast.contains(drive.serial()));
     return new Running(index, mirrors);
   }
 
@@ -562,5 +565,38 @@ class IndexMirrorsTest {
   private void putBack(String disk) throws IOException {
     lose(disk);
     copy(folder.resolve("old-" + disk), folder.resolve(disk));
+  }
+
+  @Test
+  void the_mirrors_move_to_fast_drives_and_miss_no_write() throws Exception {
+    fast = Set.of("serial-3", "serial-4");
+    insert("d1", "d2");
+    var ssds = Set.of(new DiskId(new UUID(0, 3)), new DiskId(new UUID(0, 4)));
+    var keys = new ConcurrentLinkedQueue<String>();
+    Bucket bucket;
+    try (var running = start()) {
+      running.awaitMirrors(2);
+      bucket = bucket(running);
+      var stop = new AtomicBoolean();
+      var writer = write(running, bucket, "key", stop, keys);
+      insert("d3", "d4");
+      var _ =
+          TestGroup.await(
+              "mirrors on the SSDs",
+              () -> {
+                var now = Set.copyOf(running.mirrors.disks());
+                assertThat(now).hasSizeGreaterThanOrEqualTo(2);
+                return now.equals(ssds) ? now : null;
+              });
+      stop.set(true);
+      writer.join();
+    }
+    Folders.delete(folder.resolve("server"));
+    try (var running = start()) {
+      assertThat(keys).isNotEmpty();
+      for (var key : keys) {
+        assertThat(has(running, bucket, key)).as(key).isTrue();
+      }
+    }
   }
 }

@@ -59,6 +59,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.ShardDisk;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.placement.Placement;
@@ -212,7 +213,8 @@ class RecoverPartitionsTest {
               folder.resolve("copy"),
               new Replica(partition.rows),
               index,
-              new IndexSnapshots.Storage(stripes, "STANDARD", () -> SCHEME, () -> ++serial),
+              new IndexSnapshots.Storage(
+                  stripes, "STANDARD", () -> StripeKind.of(SCHEME), () -> ++serial),
               CLUSTER,
               SnapshotConfig.DEFAULT,
               () -> now,

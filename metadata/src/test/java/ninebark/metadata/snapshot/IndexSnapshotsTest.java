@@ -197,7 +197,10 @@ class IndexSnapshotsTest {
 
   private IndexSnapshots.Storage storage() {
     return new IndexSnapshots.Storage(
-        stripes, "STANDARD", () -> Scheme.rs(6, 2), new AtomicLong(1)::getAndIncrement);
+        stripes,
+        "STANDARD",
+        () -> StripeKind.of(Scheme.rs(6, 2)),
+        new AtomicLong(1)::getAndIncrement);
   }
 
   private IndexSnapshots snapshots() {

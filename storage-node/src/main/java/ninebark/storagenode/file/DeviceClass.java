@@ -3,6 +3,8 @@ package ninebark.storagenode.file;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Locale;
 
 /** The kind of device that a folder is on. */
 public enum DeviceClass {
@@ -31,5 +33,15 @@ public enum DeviceClass {
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException _) {
       return FLASH;
     }
+  }
+
+  /** Returns the name in the configuration and in the cluster map. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns true if a label is one that disks get without configuration. */
+  public static boolean isLabel(String label) {
+    return Arrays.stream(values()).anyMatch(kind -> kind.label().equals(label));
   }
 }

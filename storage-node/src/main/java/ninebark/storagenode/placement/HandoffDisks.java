@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
@@ -147,8 +148,15 @@ public final class HandoffDisks {
       this.usable = usable;
       this.offline = offline;
       map.disks().forEach(location -> places.put(location.disk(), location));
+      // Drives of a class without data are left to the index, which handoff shards could crowd out.
+      var withData =
+          groups.stream()
+              .flatMap(group -> group.disks().stream())
+              .map(disk -> Relocation.deviceClass(map, disk))
+              .collect(Collectors.toSet());
       candidates =
           map.disks().stream()
+              .filter(location -> withData.contains(location.deviceClass()))
               .filter(
                   location ->
                       usable.test(location.disk()) && Relocation.isAssignable(map, location.disk()))

@@ -184,7 +184,8 @@ public final class LocalDisks implements Disks {
             .orElseThrow(() -> new IOException("cannot create a disk in " + az));
     // The weight equals that of the other disks, which share the device with the new one.
     var store = opener.open(location.disk());
-    var joined = place(store.orElseThrow().identity(), neighbour.weight());
+    var joined =
+        place(store.orElseThrow().identity(), neighbour.weight()).withDrive(location.drive());
     addDisk(joined, store, Optional.empty());
     return joined;
   }
@@ -321,8 +322,10 @@ public final class LocalDisks implements Disks {
 
   private static DiskLocation place(
       Path folder, DiskIdentity identity, ShardStoreConfig config, int count) throws IOException {
-    long weight = Math.min(config.maxBytes(), new RealDiskFiles(folder).capacityBytes() / count);
-    return place(identity, weight).withDrive(Drives.of(folder));
+    var drive = Drives.of(folder);
+    // The weight of a whole drive must not depend on how many disks there were when it joined.
+    long share = new RealDiskFiles(folder).capacityBytes() / (drive.isMounted() ? 1 : count);
+    return place(identity, Math.min(config.maxBytes(), share)).withDrive(drive);
   }
 
   private static DiskLocation place(DiskIdentity identity, long weight) {

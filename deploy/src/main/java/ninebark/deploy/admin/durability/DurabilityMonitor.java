@@ -244,9 +244,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   public String sentence(String storageClass) {
     var now = snapshot.get();
     var one = claim(now, storageClass);
-    return "%s has a durability of %s nines per object and year, %s with full drives%s."
+    return "Durability: %s nines per object and year, %s with full drives%s."
         .formatted(
-            storageClass,
             one.nines(),
             claim(now.whenFull(), storageClass).nines(),
             new GoalAdvice(now, one, config)

@@ -238,8 +238,10 @@ final class LiveClaims {
         claims.add(
             new ClassClaim(
                 entry.getKey(),
-                encodings.computeIfAbsent(kind, one -> encoding(snapshot, one, config)),
-                encodings.computeIfAbsent(longTerm, one -> encoding(snapshot, one, config)),
+                encodings.computeIfAbsent(
+                    kind.withoutCompression(), one -> encoding(snapshot, one, config)),
+                encodings.computeIfAbsent(
+                    longTerm.withoutCompression(), one -> encoding(snapshot, one, config)),
                 indexLoss(snapshot, longTerm, config),
                 config.goal(entry.getKey())));
       }

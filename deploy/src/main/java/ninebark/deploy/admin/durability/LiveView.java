@@ -180,7 +180,7 @@ record LiveView(
     var text =
         new StringBuilder(table.text())
             .append(
-                "\n9 nines: a stripe is lost within a year with a probability of 1 in 1,000,000,000. The stripes of a placement group are lost together.\n");
+                "\nN nines mean that a stripe is lost within a year with a probability of 1 in 10^N. The stripes of a placement group are lost together.\n");
     alike(StorageClass::advice).stream()
         .filter(same -> same.getFirst().advice.isPresent())
         .forEach(same -> text.append("To raise it: %s.%n".formatted(same.getFirst().advice.get())));

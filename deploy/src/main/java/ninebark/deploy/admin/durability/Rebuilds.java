@@ -25,7 +25,7 @@ import ninebark.storagenode.file.DeviceClass;
  */
 record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
   /**
-   * @param label the device class that the operator gave the disk
+   * @param label the disk's device class in the cluster map
    * @param bytes the data that a rebuild of the disk writes
    * @param freeBytes the room for data of other disks
    */

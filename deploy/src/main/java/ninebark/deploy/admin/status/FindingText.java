@@ -26,7 +26,7 @@ enum FindingText {
   INDEX_FULL(
       Level.CRITICAL,
       "nothing can be stored: {the device of the index is full}",
-      "delete objects, or free space on the device"),
+      "delete objects, or free space on the device; a restart moves the folder 'server' from a full SSD to another disk"),
   INDEX_REPLICA_OFFLINE(
       Level.WARNING,
       "index replica {index-2} has not responded for {5 min}{; if one more fails, the store stops}",

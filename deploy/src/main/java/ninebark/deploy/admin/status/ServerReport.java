@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.services.minio.StoreReport;
-import ninebark.storagenode.DiskLocation;
 
 /**
  * The state of the store in the terms of MinIO's clients. Threads: safe.
@@ -38,7 +37,7 @@ public record ServerReport(
     Map<List<String>, Integer> sharers = new HashMap<>();
     Map<String, List<Disk>> nodes = new TreeMap<>();
     for (var place : snapshot.map().disks()) {
-      sharers.merge(device(place, snapshot), 1, Integer::sum);
+      sharers.merge(snapshot.device(place), 1, Integer::sum);
     }
     for (var place : snapshot.map().disks()) {
       var disk = snapshot.disk(place.disk());
@@ -53,7 +52,7 @@ public record ServerReport(
                   disk.isReadable(),
                   snapshot.restorations().containsKey(place.disk()),
                   disk.status().usedBytes(),
-                  disk.status().capacityBytes() / sharers.get(device(place, snapshot))));
+                  disk.status().capacityBytes() / sharers.get(snapshot.device(place))));
     }
     return new Summary(
         version,
@@ -69,13 +68,5 @@ public record ServerReport(
                         !snapshot.nodesOffline().containsKey(node.getKey()),
                         node.getValue()))
             .toList());
-  }
-
-  /** Returns the device of a disk. One of unknown device has its own. */
-  private static List<String> device(DiskLocation place, StatusSnapshot snapshot) {
-    var device = place.drive().device();
-    return List.of(
-        snapshot.hasLocalDisks() ? "" : place.node(),
-        device.isEmpty() ? place.disk().toString() : device);
   }
 }

@@ -29,6 +29,7 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
+import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.metadata.ClusterClock;
 import ninebark.metadata.CurrentClusterMap;
@@ -357,7 +358,15 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   /** Returns when the disks are full; empty if that is not soon. */
   Optional<Growth.Forecast> forecast(StatusEvaluation now) {
     var snapshot = now.snapshot();
-    return growth.forecast(snapshot.at(), StatusView.used(snapshot), StatusView.capacity(snapshot));
+    long used = StatusView.used(snapshot);
+    var kind =
+        snapshot.classes().stream()
+            .filter(one -> one.name().equals(StorageClasses.STANDARD))
+            .findFirst()
+            .orElseThrow()
+            .longTermKind();
+    long room = UsableSpace.of(snapshot, kind) / kind.scheme().k() * kind.scheme().n();
+    return growth.forecast(snapshot.at(), used, used + room);
   }
 
   /** Evaluates the current state, with the results of the last queries to the index. */

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Map;
+import java.util.stream.Collectors;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.background.Worker;
@@ -66,8 +67,7 @@ final class StatusReport {
         table.row(
             names,
             one.scheme(),
-            now.map(it -> "any %d of %d".formatted(it.parityShards(), status.disks().size()))
-                .orElse("-"),
+            now.map(it -> "any %d of %d".formatted(it.parityShards(), one.disks())).orElse("-"),
             now.map(it -> mayFail(it, "")).orElse("-"),
             uploads);
       } else {
@@ -179,6 +179,7 @@ final class StatusReport {
     int urgent = work.repairsByRemainingRedundancy().getOrDefault(0, 0);
     return """
     disk space     %s used of %s, parity included%s
+    usable space   %s
     repair         %s
     rebuild        a failed drive takes about %s to rebuild
     deleted data   %s; %s being freed on the disks
@@ -195,6 +196,7 @@ final class StatusReport {
                     .forecast()
                     .map(it -> ", full in " + Amounts.span(status.at(), it.fullAt()))
                     .orElse(""),
+                usableSpace(status),
                 repairs == 0
                     ? "nothing to repair"
                     : Amounts.count(repairs, "stripe waits", "stripes wait")
@@ -227,5 +229,17 @@ final class StatusReport {
             : "\n"
                 + "Another gateway does the background work. Its 'status' has the current"
                 + " figures.\n");
+  }
+
+  private static String usableSpace(StatusView status) {
+    var available = status.classes().stream().filter(one -> one.refusal().isEmpty()).toList();
+    boolean isEqual =
+        available.stream().map(StatusView.Classes::usableBytes).distinct().count() == 1;
+    return available.stream()
+        .map(
+            one ->
+                Amounts.bytes(one.usableBytes()) + (isEqual ? "" : " in " + one.names().getFirst()))
+        .distinct()
+        .collect(Collectors.joining(", or ", "about ", " for more objects with all their parity"));
   }
 }

@@ -50,9 +50,17 @@ public record StatusView(
   /**
    * Storage classes that use the same placement groups, with their tolerance or why they refuse
    * uploads.
+   *
+   * @param disks the number of disks in these groups
+   * @param usableBytes the size of further objects that fit; classes on the same disks share it
    */
   record Classes(
-      List<String> names, String scheme, Optional<String> refusal, Optional<Tolerance> tolerance) {}
+      List<String> names,
+      String scheme,
+      Optional<String> refusal,
+      Optional<Tolerance> tolerance,
+      long disks,
+      long usableBytes) {}
 
   /**
    * @param completeGroups placement groups that miss no disk and no shard
@@ -179,16 +187,11 @@ public record StatusView(
     return snapshot.disks().values().stream().mapToLong(disk -> disk.status().usedBytes()).sum();
   }
 
-  static long capacity(StatusSnapshot snapshot) {
+  private static long capacity(StatusSnapshot snapshot) {
     Map<List<String>, Long> devices = new HashMap<>();
     for (var place : snapshot.map().disks()) {
-      var device = place.drive().device();
       devices.merge(
-          List.of(
-              snapshot.hasLocalDisks() ? "" : place.node(),
-              device.isEmpty() ? place.disk().toString() : device),
-          snapshot.disk(place.disk()).status().capacityBytes(),
-          Math::max);
+          snapshot.device(place), snapshot.disk(place.disk()).status().capacityBytes(), Math::max);
     }
     return devices.values().stream().mapToLong(Long::longValue).sum();
   }
@@ -214,7 +217,12 @@ public record StatusView(
                   one.refusal(),
                   one.refusal().isPresent()
                       ? Optional.empty()
-                      : Optional.of(tolerance(now.kinds().get(one.kind()), now.snapshot())));
+                      : Optional.of(tolerance(now.kinds().get(one.kind()), now.snapshot())),
+                  now.snapshot().map().groups(one.kind()).stream()
+                      .flatMap(group -> group.disks().stream())
+                      .distinct()
+                      .count(),
+                  UsableSpace.of(now.snapshot(), one.longTermKind()));
             })
         .toList();
   }

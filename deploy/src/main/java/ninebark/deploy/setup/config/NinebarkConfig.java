@@ -32,7 +32,7 @@ import ninebark.storagenode.units.Amounts;
  * @param disks folders of the disks of a store in one process, one for each drive
  * @param topology number of disks where {@code disks} is empty
  * @param disk space on each disk
- * @param deviceClasses labels of disks, each with nodes or beginnings of disk ids
+ * @param deviceClasses labels of disks, each with folders, nodes or beginnings of disk ids
  * @param accounts accounts beside the root account
  * @param keyService encrypts the file of the root key
  * @param audit log of administrative changes and denied requests

@@ -9,7 +9,6 @@ import java.util.Optional;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccessTier;
 import ninebark.storagenode.Compression;
-import ninebark.storagenode.StripeKind;
 
 /**
  * Settings of a storage class. A class that the disks cannot provide is refused to clients; without
@@ -20,7 +19,8 @@ import ninebark.storagenode.StripeKind;
  * @param survivesDisksCount disks that may fail together without data loss; empty for as many as
  *     the scheme allows
  * @param survivesAzsCount AZs that may fail together without data loss
- * @param deviceClass the only disks that are used, see {@code device-classes}; empty for all
+ * @param deviceClass the only disks that are used, see {@code device-classes}; empty to let the
+ *     store choose
  * @param compression compression before encoding; data that it does not shrink is stored as it is
  * @param archive delays of a restore; empty if objects are read without one
  */
@@ -67,7 +67,12 @@ public record StorageClassConfig(
 
   private static StorageClassConfig of(Optional<Archive> archive) {
     return new StorageClassConfig(
-        Optional.empty(), Optional.empty(), 1, Optional.empty(), Optional.empty(), archive);
+        Optional.empty(),
+        Optional.empty(),
+        1,
+        Optional.empty(),
+        archive.map(_ -> Compression.ZSTD),
+        archive);
   }
 
   public StorageClassConfig {
@@ -83,10 +88,5 @@ public record StorageClassConfig(
       throw new IllegalArgumentException(
           "survives-disks-count and survives-azs-count: expected 0 or more");
     }
-  }
-
-  /** Returns the kind of stripes that the class writes with a scheme. */
-  public StripeKind kind(Scheme scheme) {
-    return new StripeKind(scheme, deviceClass, compression);
   }
 }

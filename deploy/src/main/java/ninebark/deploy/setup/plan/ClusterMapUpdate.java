@@ -41,6 +41,7 @@ public record ClusterMapUpdate(
       var current = published.isPresent() ? Optional.of(withNewDisks(published.get())) : published;
       var wanted = current.isPresent() ? extendedMap(current.get()) : firstMap();
       if (wanted.isPresent()) {
+        warnOfUnknownDisks(wanted.get());
         if (wanted.equals(current)) {
           return current.get();
         }
@@ -91,7 +92,7 @@ public record ClusterMapUpdate(
   }
 
   /** Adds the disks that the configuration has and the map lacks. */
-  private ClusterMap withNewDisks(ClusterMap current) throws IOException {
+  private ClusterMap withNewDisks(ClusterMap current) throws IOException, ConfigException {
     var joining =
         nodes.isPresent()
             ? newDisks(nodes.get(), current)
@@ -107,7 +108,8 @@ public record ClusterMapUpdate(
     }
     LOG.info("{} disks join the cluster map: {}", joining.size(), joining);
     var map = new CurrentClusterMap(index, current);
-    return switch (map.change(now -> Relocation.add(now, joining))) {
+    var labelled = DeviceClasses.label(joining, config);
+    return switch (map.change(now -> Relocation.add(now, labelled))) {
       case Relocation.Result.Planned(var planned) -> planned;
       case Relocation.Result.Refused(var why) -> {
         // Another gateway that starts now may have been faster.
@@ -171,5 +173,24 @@ public record ClusterMapUpdate(
                   folders.stream().map(Path::toString).collect(Collectors.joining(", ")),
                   data.index()));
     }
+  }
+
+  /** Only warns, because a disk may have been removed, or may join later. */
+  private void warnOfUnknownDisks(ClusterMap map) {
+    config
+        .deviceClasses()
+        .forEach(
+            (label, names) ->
+                names.stream()
+                    .filter(
+                        name ->
+                            map.disks().stream()
+                                .noneMatch(disk -> DeviceClasses.isMatch(disk, name)))
+                    .forEach(
+                        name ->
+                            LOG.warn(
+                                "device-classes.{}: found '{}', expected a folder, node or id of 'ninebark disk list'",
+                                label,
+                                name)));
   }
 }

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -64,12 +66,12 @@ public final class ClusterPlan {
    * @throws ConfigException if the disks cannot provide STANDARD
    */
   static ClusterMap extend(ClusterMap map, NinebarkConfig config) throws ConfigException {
-    var withDeviceClasses = withDeviceClasses(map, config);
+    var withDeviceClasses = map.withDisks(DeviceClasses.label(map.disks(), config));
     var groups = new ArrayList<>(map.groups());
     for (var entry : config.classes().entrySet()) {
-      var schemes = schemes(withDeviceClasses, groups, entry.getKey(), config);
-      for (var scheme : List.of(schemes.upload(), schemes.longTerm())) {
-        switch (findGroups(withDeviceClasses, groups, entry.getValue(), scheme, config)) {
+      var kinds = kinds(withDeviceClasses, groups, entry.getKey(), config);
+      for (var kind : List.of(kinds.upload, kinds.longTerm)) {
+        switch (findGroups(withDeviceClasses, groups, entry.getValue(), kind, config)) {
           case Placement.Result.Placed(var placed, _) -> groups.addAll(placed);
           case Placement.Result.Refused(var sentence) -> {
             if (entry.getKey().equals(StorageClasses.STANDARD)) {
@@ -85,35 +87,6 @@ public final class ClusterPlan {
         : withDeviceClasses.withGroups(groups);
   }
 
-  private static ClusterMap withDeviceClasses(ClusterMap map, NinebarkConfig config)
-      throws ConfigException {
-    var locations = new ArrayList<DiskLocation>();
-    for (var location : map.disks()) {
-      var labels =
-          config.deviceClasses().entrySet().stream()
-              .filter(
-                  deviceClass ->
-                      deviceClass.getValue().stream().anyMatch(name -> isMatch(location, name)))
-              .map(Map.Entry::getKey)
-              .sorted()
-              .toList();
-      if (labels.size() > 1) {
-        throw new ConfigException(
-            "configuration of device classes",
-            List.of(
-                "device-classes: disk %s on %s has the labels %s, expected one"
-                    .formatted(location.disk(), location.node(), String.join(" and ", labels))));
-      }
-      locations.add(location.withDeviceClass(labels.stream().findFirst()));
-    }
-    return map.withDisks(locations);
-  }
-
-  private static boolean isMatch(DiskLocation location, String name) {
-    return location.node().equals(name)
-        || (!name.isEmpty() && location.disk().toString().startsWith(name));
-  }
-
   /** Returns the storage classes as the disks of the map can provide them. */
   public static StorageClasses classes(ClusterMap map, NinebarkConfig config) {
     var classes = new LinkedHashMap<String, StorageClass>();
@@ -121,15 +94,15 @@ public final class ClusterPlan {
         .classes()
         .forEach(
             (name, one) -> {
-              var schemes = schemes(map, map.groups(), name, config);
-              var kind = one.kind(schemes.upload());
+              var kinds = kinds(map, map.groups(), name, config);
+              var kind = kinds.upload;
               classes.put(
                   name,
-                  switch (findGroups(map, map.groups(), one, schemes.upload(), config)) {
+                  switch (findGroups(map, map.groups(), one, kind, config)) {
                     case Placement.Result.Placed _ ->
                         new StorageClass.Available(
                             kind,
-                            one.kind(schemes.longTerm()),
+                            kinds.longTerm,
                             one.archive()
                                 .map(
                                     archive ->
@@ -144,33 +117,60 @@ public final class ClusterPlan {
     return new StorageClasses(classes);
   }
 
+  /** The stripes of uploads, and of data older than a day. */
+  private record Kinds(StripeKind upload, StripeKind longTerm) {}
+
   /**
-   * Returns the schemes of a class. All disks of the map count, so that the choice stays the same
+   * Returns how a class stores data. All disks of the map count, so that the choice stays the same
    * while some are offline.
    */
-  private static SchemeChoice.Schemes schemes(
+  private static Kinds kinds(
       ClusterMap map, List<PlacementGroup> groups, String name, NinebarkConfig config) {
     var storageClass = config.classes().get(name);
-    var choice =
-        new SchemeChoice(
-            disksOf(map, storageClass),
-            config,
-            scheme ->
-                findGroups(map, groups, storageClass, scheme, config)
-                    instanceof Placement.Result.Placed);
-    return storageClass
-        .scheme()
-        .map(scheme -> new SchemeChoice.Schemes(scheme, scheme))
-        .orElseGet(() -> choice.choose(config.durability().goal(name)));
+    var chosen = DeviceClasses.choose(map.withGroups(groups), storageClass.archive().isPresent());
+    if (storageClass.deviceClass().isEmpty() && chosen.isPresent()) {
+      var kinds = kinds(map, groups, name, chosen, config);
+      if (findGroups(map, groups, storageClass, kinds.upload, config)
+          instanceof Placement.Result.Placed) {
+        return kinds;
+      }
+    }
+    return kinds(map, groups, name, storageClass.deviceClass(), config);
   }
 
-  private static List<DiskLocation> disksOf(ClusterMap map, StorageClassConfig storageClass) {
+  private static Kinds kinds(
+      ClusterMap map,
+      List<PlacementGroup> groups,
+      String name,
+      Optional<String> deviceClass,
+      NinebarkConfig config) {
+    var storageClass = config.classes().get(name);
+    Function<Scheme, StripeKind> kind =
+        scheme -> new StripeKind(scheme, deviceClass, storageClass.compression());
+    var choice =
+        new SchemeChoice(
+            disksOf(map, deviceClass),
+            config,
+            scheme ->
+                findGroups(map, groups, storageClass, kind.apply(scheme), config)
+                    instanceof Placement.Result.Placed);
+    double goal = config.durability().goal(name);
+    var schemes =
+        storageClass
+            .scheme()
+            .map(scheme -> new SchemeChoice.Schemes(scheme, scheme))
+            .orElseGet(
+                () ->
+                    storageClass.archive().isPresent()
+                        ? choice.chooseForArchive(goal)
+                        : choice.choose(goal));
+    return new Kinds(kind.apply(schemes.upload()), kind.apply(schemes.longTerm()));
+  }
+
+  private static List<DiskLocation> disksOf(ClusterMap map, Optional<String> deviceClass) {
     return map.disks().stream()
         .filter(location -> !map.draining().contains(location.disk()))
-        .filter(
-            location ->
-                storageClass.deviceClass().isEmpty()
-                    || location.deviceClass().equals(storageClass.deviceClass()))
+        .filter(location -> deviceClass.isEmpty() || location.deviceClass().equals(deviceClass))
         .toList();
   }
 
@@ -179,15 +179,16 @@ public final class ClusterPlan {
       ClusterMap map,
       List<PlacementGroup> groups,
       StorageClassConfig storageClass,
-      Scheme scheme,
+      StripeKind kind,
       NinebarkConfig config) {
-    var disks = disksOf(map, storageClass);
-    var existing = map.withGroups(groups).groups(storageClass.kind(scheme));
+    var scheme = kind.scheme();
+    var disks = disksOf(map, kind.deviceClass());
+    var existing = map.withGroups(groups).groups(kind);
     int usual = Placement.defaultGroupCount(disks.size(), scheme);
     // By chance, a few groups of other classes use only disks of this device class: too few to
     // write to.
     boolean enough =
-        storageClass.deviceClass().isPresent() ? existing.size() * 2 >= usual : !existing.isEmpty();
+        kind.deviceClass().isPresent() ? existing.size() * 2 >= usual : !existing.isEmpty();
     var result =
         enough
             ? existing(existing, map, requirement(storageClass, scheme))
@@ -199,7 +200,7 @@ public final class ClusterPlan {
                 map.cluster().getLeastSignificantBits(),
                 requirement(storageClass, scheme, config));
     return result instanceof Placement.Result.Refused(var sentence)
-        ? new Placement.Result.Refused(refusal(storageClass, scheme, sentence))
+        ? new Placement.Result.Refused(refusal(storageClass, kind, sentence))
         : result;
   }
 
@@ -237,11 +238,11 @@ public final class ClusterPlan {
     return demand;
   }
 
-  private static String refusal(StorageClassConfig storageClass, Scheme scheme, String sentence) {
-    var demand = requirement(storageClass, scheme);
+  private static String refusal(StorageClassConfig storageClass, StripeKind kind, String sentence) {
+    var demand = requirement(storageClass, kind.scheme());
     return "%s, which must survive the failure of %s and %s, is not possible with these disks: %s"
         .formatted(
-            storageClass.kind(scheme),
+            kind,
             Amounts.count(demand.disks(), "disk"),
             Amounts.count(demand.azs(), "AZ"),
             sentence);
@@ -263,9 +264,13 @@ public final class ClusterPlan {
    * Returns sentences on what the storage classes survive, one for classes that are alike.
    *
    * @param hasLocalDisks true for a single server, whose nodes and AZs are only names
+   * @param durability returns a sentence on the nines of a class, if they can be calculated
    */
   public static List<String> sentences(
-      ClusterMap map, StorageClasses classes, boolean hasLocalDisks) {
+      ClusterMap map,
+      StorageClasses classes,
+      boolean hasLocalDisks,
+      Function<String, Optional<String>> durability) {
     var sentences = new ArrayList<String>();
     var refused = new ArrayList<String>();
     var byKinds = new LinkedHashMap<List<StripeKind>, List<String>>();
@@ -282,19 +287,27 @@ public final class ClusterPlan {
               }
             });
     byKinds.forEach(
-        (kinds, names) ->
-            sentences.add(
-                (hasLocalDisks ? "%s: %s of %d%s." : "%s: %s on %d disks%s.")
-                    .formatted(
-                        names.size() == classes.byName().size()
-                            ? "All storage classes"
-                            : String.join(", ", names),
-                        description(map, kinds.getFirst(), hasLocalDisks),
-                        map.disks().size(),
-                        kinds.getFirst().equals(kinds.getLast())
-                            ? ""
-                            : "; after a day "
-                                + description(map, kinds.getLast(), hasLocalDisks))));
+        (kinds, names) -> {
+          sentences.add(String.join(", ", names) + ":");
+          sentences.add(
+              "  " + description(map, kinds.getFirst(), kinds.getLast().scheme(), hasLocalDisks));
+          durability.apply(names.getFirst()).ifPresent(nines -> sentences.add("  " + nines));
+        });
+    var used =
+        byKinds.keySet().stream()
+            .flatMap(kinds -> disksOf(map, kinds.getFirst().deviceClass()).stream())
+            .collect(Collectors.toSet());
+    disksOf(map, Optional.empty()).stream()
+        .filter(disk -> !used.contains(disk))
+        .flatMap(disk -> disk.deviceClass().stream())
+        .distinct()
+        .forEach(
+            label ->
+                sentences.add(
+                    "No storage class uses %1$s (%2$s); 'device-class: %1$s' puts one there."
+                        .formatted(
+                            label,
+                            Amounts.count(disksOf(map, Optional.of(label)).size(), "disk"))));
     if (!refused.isEmpty()) {
       sentences.add(
           "Not available with these disks: "
@@ -304,8 +317,22 @@ public final class ClusterPlan {
     return sentences;
   }
 
-  private static String description(ClusterMap map, StripeKind kind, boolean hasLocalDisks) {
+  private static String description(
+      ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks) {
+    var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
+    return (hasLocalDisks ? "%s%s of %d%s%s." : "%s%s on %d disks%s%s.")
+        .formatted(
+            upload.deviceClass().map(label -> "On " + label + ": ").orElse(""),
+            tolerance(map, upload, hasLocalDisks),
+            disksOf(map, upload.deviceClass()).size(),
+            later.equals(upload) ? "" : "; after a day " + tolerance(map, later, hasLocalDisks),
+            upload.compression().isPresent() ? "; compressed" : "");
+  }
+
+  private static String tolerance(ClusterMap map, StripeKind kind, boolean hasLocalDisks) {
     var survived = FaultTolerance.of(map.groups(kind), map.disks());
-    return kind + " " + (hasLocalDisks ? survived.descriptionOfDisks() : survived.description());
+    return kind.scheme()
+        + " "
+        + (hasLocalDisks ? survived.descriptionOfDisks() : survived.description());
   }
 }

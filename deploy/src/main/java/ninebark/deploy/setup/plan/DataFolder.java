@@ -32,7 +32,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   static final String FORMAT = "ninebark data folder, format 5";
 
   private static final String FORMAT_FILE = "FORMAT";
-  private static final String LOCK = "LOCK";
+  static final String LOCK = "LOCK";
   private static final String RECOVERY_LOCK = "LOCK.recovery";
   private static final String PROBE = "FORMAT.probe";
 

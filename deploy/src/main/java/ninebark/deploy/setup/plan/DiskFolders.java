@@ -42,7 +42,7 @@ public final class DiskFolders {
    * Folder of a disk for the data folder of the server: if the server has no other folder, or if
    * the device of its usual folder has failed.
    */
-  private static final String SUBSTITUTE = "server";
+  static final String SUBSTITUTE = "server";
 
   private static final String SOURCE = "configuration of disks";
 
@@ -54,7 +54,7 @@ public final class DiskFolders {
 
   /**
    * Returns the data folder of a server that has no other place than its disks. It is on the first
-   * disk, until that disk fails.
+   * disk, unless that disk fails or {@link IndexDrives} prefers another.
    */
   public static Path dataFolderOn(List<Path> disks) {
     return disks.getFirst().resolve(SUBSTITUTE);
@@ -147,7 +147,7 @@ public final class DiskFolders {
   }
 
   /** Returns the identities of the disks that can be read, by folder. */
-  private static Map<Path, DiskIdentity> identities(NinebarkConfig config) throws IOException {
+  static Map<Path, DiskIdentity> identities(NinebarkConfig config) throws IOException {
     var identities = new HashMap<Path, DiskIdentity>();
     for (var folder : responding(config)) {
       try {
@@ -160,7 +160,7 @@ public final class DiskFolders {
   }
 
   /** Returns the folders of the disks whose devices respond. */
-  private static List<Path> responding(NinebarkConfig config) throws IOException {
+  static List<Path> responding(NinebarkConfig config) throws IOException {
     var stalled = StalledDevices.among(config.disks());
     return config.disks().stream().filter(folder -> !stalled.contains(folder)).toList();
   }
@@ -198,7 +198,7 @@ public final class DiskFolders {
     } catch (AccessDeniedException | FileAlreadyExistsException mistake) {
       throw mistake;
     } catch (IOException fault) {
-      var other = substitute(disks).orElseThrow(() -> fault);
+      var other = substitute(config, disks).orElseThrow(() -> fault);
       LOG.error("data folder {}: cannot be used, using {} instead", config.data(), other, fault);
       return other;
     }
@@ -208,7 +208,7 @@ public final class DiskFolders {
   private static Path rootOnDisk(NinebarkConfig config, Set<Path> disks)
       throws IOException, ConfigException {
     if (!disks.isEmpty()) {
-      return substitute(disks)
+      return substitute(config, disks)
           .orElseThrow(() -> new IOException("found no disk that takes writes"));
     }
     // The first start. A mistake must not leave a folder on one of the drives.
@@ -217,19 +217,29 @@ public final class DiskFolders {
       obstacle(config, disk).ifPresent(problems::add);
     }
     refuse(problems);
+    var best = IndexDrives.of(config).best(0, freeBytes(config.disks()));
     // An interrupted first start may have had the drives in another order.
     return config.disks().stream()
         .map(disk -> disk.resolve(SUBSTITUTE))
         .filter(Files::exists)
         .findFirst()
+        .or(() -> best.map(disk -> disk.resolve(SUBSTITUTE)))
         .orElse(config.data());
+  }
+
+  static Map<Path, Long> freeBytes(List<Path> disks) {
+    return disks.stream()
+        .collect(Collectors.toMap(disk -> disk, disk -> disk.toFile().getUsableSpace()));
   }
 
   /**
    * Returns a usable data folder on one of the disks: the one with which a server ran last, or else
    * a new one.
    */
-  private static Optional<Path> substitute(Set<Path> disks) throws IOException {
+  private static Optional<Path> substitute(NinebarkConfig config, Set<Path> disks)
+      throws IOException {
+    var drives = IndexDrives.of(config);
+    var preferred = disks.stream().filter(disk -> drives.isPreferred(Drives.of(disk))).toList();
     var epochs = new HashMap<Path, Long>();
     var lastUses = new HashMap<Path, FileTime>();
     for (var disk : disks) {
@@ -245,6 +255,7 @@ public final class DiskFolders {
             .sorted(
                 Comparator.<Path, Long>comparing(epochs::get)
                     .thenComparing(lastUses::get)
+                    .thenComparing(folder -> preferred.contains(folder.getParent()))
                     .reversed()
                     .thenComparing(Path::toString))
             .toList();
@@ -328,7 +339,7 @@ public final class DiskFolders {
             .toList());
   }
 
-  private static Path absolute(Path folder) {
+  static Path absolute(Path folder) {
     return folder.toAbsolutePath().normalize();
   }
 
@@ -428,6 +439,10 @@ public final class DiskFolders {
       }
     }
     refuse(problems);
+    if (!isRestored) {
+      // The AZs take folders in turn, so each kind of drive is spread evenly over them.
+      fresh.sort(Comparator.comparing(folder -> !DeviceClasses.isFlash(Drives.of(folder), config)));
+    }
     for (var folder : fresh) {
       if (!isRestored && !Drives.of(folder).isMounted()) {
         LOG.warn(

@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.HostPort;
+import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
@@ -82,5 +84,18 @@ public final class NewDisks {
             HostPort.parse(address)
                 .ifPresent(socket -> nodes.add(new StorageNodes.Address(name, socket))));
     return nodes;
+  }
+
+  /** Returns a source whose disks have their device classes. */
+  public static JoiningDisks labelled(JoiningDisks source, NinebarkConfig config) {
+    return (map, where, address) -> {
+      var found = source.find(map, where, address);
+      try {
+        return new JoiningDisks.Found(
+            DeviceClasses.label(found.disks(), config), found.addresses());
+      } catch (ConfigException ambiguous) {
+        throw new IOException(ambiguous.getMessage(), ambiguous);
+      }
+    };
   }
 }

@@ -6,6 +6,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
@@ -46,6 +48,9 @@ public final class SchemeChoice {
           Scheme.rs(3, 4),
           Scheme.rs(2, 3),
           Scheme.rs(2, 4));
+
+  /** No scheme is chosen that has more data shards, all of which a repair reads. */
+  private static final Scheme WIDEST = Scheme.rs(10, 4);
 
   /** The usual schemes for uploads, best first. More shards would make uploads slower. */
   private static final List<Scheme> UPLOAD =
@@ -96,6 +101,42 @@ public final class SchemeChoice {
     return best;
   }
 
+  /** Returns the same for rarely read data, for which a scheme of any width may save more space. */
+  Schemes chooseForArchive(double goalNines) {
+    var usual = choose(goalNines);
+    if (isOneDrive() || usual.longTerm.equals(WIDEST)) {
+      return usual;
+    }
+    return IntStream.rangeClosed(2, WIDEST.m())
+        .boxed()
+        .flatMap(m -> IntStream.rangeClosed(1, WIDEST.k()).mapToObj(k -> Scheme.rs(k, m)))
+        .filter(scheme -> overhead(scheme) < overhead(usual.longTerm) && leavesSpareDisk(scheme))
+        .sorted(Comparator.comparingDouble(SchemeChoice::overhead))
+        .flatMap(
+            scheme -> Stream.of(new Schemes(usual.upload, scheme), new Schemes(scheme, scheme)))
+        .filter(schemes -> nines(schemes) >= goalNines && isPossible(schemes.longTerm))
+        .findFirst()
+        .orElse(usual);
+  }
+
+  private static double overhead(Scheme scheme) {
+    return (double) scheme.m() / scheme.k();
+  }
+
+  /**
+   * Returns true if the scheme still survives an AZ without any one disk, so that each can be
+   * drained.
+   */
+  private boolean leavesSpareDisk(Scheme scheme) {
+    var perAz =
+        disks.stream()
+            .collect(Collectors.groupingBy(DiskLocation::az, Collectors.counting()))
+            .values();
+    long positions = perAz.stream().mapToLong(count -> Math.min(count, scheme.m())).sum();
+    return positions - (perAz.stream().anyMatch(count -> count <= scheme.m()) ? 1 : 0)
+        >= scheme.n();
+  }
+
   /** Returns all pairs by the space of older data, and then by the parity shards of uploads. */
   private static List<Schemes> alternatives(Schemes usual) {
     var uploads =
@@ -114,10 +155,23 @@ public final class SchemeChoice {
   /** Returns true if all disks fail together, so that no scheme helps. */
   private boolean isOneDrive() {
     return disks.stream()
-            .map(disk -> List.of(disk.drive().device(), disk.drive().serial()))
+            .map(disk -> List.of(disk.drive().device(), disk.drive().serial(), machine(disk)))
             .distinct()
             .count()
         <= 1;
+  }
+
+  /**
+   * Returns the host of a disk's node. The nodes of a single server or of a local cluster have
+   * none.
+   */
+  private String machine(DiskLocation disk) {
+    return config.cluster().nodes().stream()
+        .filter(node -> node.name().equals(disk.node()))
+        .map(node -> node.address().getHostString())
+        .filter(host -> !host.matches("localhost|127\\..*|\\[?[0:]+:1]?"))
+        .findFirst()
+        .orElse("");
   }
 
   private Scheme firstPossible(List<Scheme> schemes) {

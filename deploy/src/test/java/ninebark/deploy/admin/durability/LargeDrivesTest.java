@@ -125,7 +125,11 @@ class LargeDrivesTest {
       })
   void the_cheapest_schemes_that_reach_the_goal_are_chosen(
       int count, DeviceClass kind, int terabytes, String schemes) throws Exception {
-    var one = filled(drives(count, kind, terabytes), 90).view().classes().getFirst();
+    var one =
+        filled(drives(count, kind, terabytes), 90).view().classes().stream()
+            .filter(each -> each.name().equals("STANDARD"))
+            .findFirst()
+            .orElseThrow();
     assertThat(one.scheme()).isEqualTo(schemes);
     assertThat(one.groups()).as("the next start chooses what the first has placed").isPositive();
     assertThat(one.nines()).isGreaterThanOrEqualTo(11);
@@ -153,5 +157,20 @@ class LargeDrivesTest {
 
   private static String advice(DurabilityMonitor monitor) {
     return monitor.status().belowGoal().getFirst().advice();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {"8 | HDD | 16 | RS(4,4)", "12 | FLASH | 2 | RS(8,3)", "14 | HDD | 16 | RS(10,4)"})
+  void archives_are_compressed_and_get_the_cheapest_scheme_with_eleven_nines(
+      int count, DeviceClass kind, int terabytes, String scheme) throws Exception {
+    var map = drives(count, kind, terabytes);
+    for (var name : List.of("GLACIER", "DEEP_ARCHIVE")) {
+      assertThat(ClusterPlan.classes(map, CONFIG).longTermKinds().get(name))
+          .hasToString(scheme + ", compressed");
+    }
+    assertThat(filled(map, 85).view().classes())
+        .allMatch(one -> one.nines() >= 11 && one.groups() > 0);
   }
 }

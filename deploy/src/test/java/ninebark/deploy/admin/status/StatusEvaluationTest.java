@@ -687,4 +687,13 @@ class StatusEvaluationTest {
     assertThat(evaluated().headline())
         .contains("WARNING: scrubbing cannot keep its interval", "35 d");
   }
+
+  @Test
+  void usable_space_ends_with_the_fullest_disk_of_each_group() {
+    var kind = StripeKind.of(SCHEME);
+    assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 90);
+    is(0, DiskState.UP, 80);
+    is(1, DiskState.OFFLINE, 100);
+    assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 20);
+  }
 }

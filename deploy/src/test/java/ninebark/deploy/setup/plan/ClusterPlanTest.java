@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -73,7 +74,7 @@ class ClusterPlanTest {
     assertThat(classes.kind("STANDARD")).hasToString(scheme);
     assertThat(classes.longTermKinds())
         .hasSize(8)
-        .allSatisfy((_, kind) -> assertThat(kind).hasToString(longTerm));
+        .allSatisfy((_, kind) -> assertThat(kind.scheme()).hasToString(longTerm));
   }
 
   @Test
@@ -103,10 +104,16 @@ class ClusterPlanTest {
     assertThat(map.groups())
         .extracting(group -> group.scheme())
         .contains(Scheme.rs(6, 2), Scheme.rs(10, 4));
-    assertThat(ClusterPlan.sentences(map, ClusterPlan.classes(map, config), false))
+    var codes =
+        "  RS(6,2) survives any 2 disks, or 1 node, or 1 AZ on 16 disks; after a day RS(10,4) survives any 4 disks, or 1 node, or 1 AZ";
+    assertThat(
+            ClusterPlan.sentences(
+                map, ClusterPlan.classes(map, config), false, _ -> Optional.empty()))
         .containsExactly(
-            "All storage classes: RS(6,2) survives any 2 disks, or 1 node, or 1 AZ on 16 disks;"
-                + " after a day RS(10,4) survives any 4 disks, or 1 node, or 1 AZ.");
+            "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, GLACIER_IR:",
+            codes + ".",
+            "GLACIER, DEEP_ARCHIVE:",
+            codes + "; compressed.");
   }
 
   private static final String MEDIA =

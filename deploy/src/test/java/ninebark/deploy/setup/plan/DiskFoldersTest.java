@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.UUID;
 import ninebark.deploy.TestStore;
+import ninebark.deploy.setup.config.ConfigFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,5 +80,39 @@ class DiskFoldersTest {
         var s3 = store.client()) {
       assertThat(s3.listBuckets().buckets()).isEmpty();
     }
+  }
+
+  @Test
+  void the_data_folder_moves_to_flash_with_all_its_files() throws Exception {
+    var disks = new ArrayList<Path>();
+    for (int i = 0; i < 4; i++) {
+      disks.add(Files.createDirectory(folder.resolve("d" + i)));
+    }
+    var data = DiskFolders.dataFolderOn(disks);
+    var firstPlace = folder.resolve("data");
+    try (var store = TestStore.start(firstPlace, "disks: " + disks + "\n");
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("kept"));
+    }
+    Files.move(firstPlace, data);
+    Files.writeString(data.resolve("unmirrored"), "kept");
+    var interrupted = Files.createDirectories(disks.getLast().resolve("server.new/index"));
+    var yaml =
+        "disks: %s\ndevice-classes: {hdd: %s, flash: [%s]}\n"
+            .formatted(disks, disks.subList(0, 3), disks.getLast());
+    var config =
+        ConfigFile.read(Files.writeString(folder.resolve("moved.yaml"), yaml + "data: " + data));
+
+    DataFolderMove.run(config);
+    DataFolderMove.run(config);
+
+    assertThat(data.resolve("index")).as("the original, until a start has succeeded").exists();
+    try (var store = TestStore.start(data, yaml);
+        var s3 = store.client()) {
+      assertThat(s3.listBuckets().buckets()).hasSize(1);
+    }
+    assertThat(disks.getLast().resolve("server/unmirrored")).hasContent("kept");
+    assertThat(data).doesNotExist();
+    assertThat(interrupted).doesNotExist();
   }
 }

@@ -90,6 +90,7 @@ function Capacity({status}) {
     <p class="figure"><${To} page="cluster">${bytes(usedBytes)}<//> <small>of ${bytes(capacityBytes)} used, parity included</small></p>
     <${Meter} label="Used disk space" part=${usedBytes} whole=${capacityBytes} />
     <p class="quiet">${percent(usedBytes, capacityBytes).toFixed(1)} %${reclaimable > 0 && `. ${bytes(reclaimable)} of it are deleted data, whose space will be freed.`}</p>
+    <p class="quiet">About ${bytes(status.classes.find(one => one.names.includes('STANDARD')).usableBytes)} are usable for more objects.</p>
     ${forecast && html`<p><${State} level="warning">Full in ${span((new Date(forecast.fullAt) - Date.now()) / 1000)}, if it grows as since ${time(forecast.since)}.<//></p>`}
     <${Source} command="disk list" metrics=${['disk_used_bytes', 'disk_garbage_bytes']} />
   </section>`;
@@ -120,7 +121,7 @@ function Durability({status, live}) {
       {name: 'nines', number: true, of: one => tenths(nines.get(one.names[0])?.nines)},
       {name: 'when full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
     ]} />
-    <p class="quiet">9 nines: a stripe is lost within a year with a probability of 1 in 1,000,000,000.
+    <p class="quiet">N nines mean that a stripe is lost within a year with a probability of 1 in 10^N.
       ${lab && html` <a href=${lab} target="_blank">Open these numbers in the durability lab</a>`}</p>
     <${Source} command="durability --live --explain" metrics=${['durability_nines', 'status_remaining_redundancy']} />
   </section>`;

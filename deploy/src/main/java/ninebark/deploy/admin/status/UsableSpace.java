@@ -1,0 +1,95 @@
+package ninebark.deploy.admin.status;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.GroupChoice;
+
+/**
+ * Estimates how much more data fits into placement groups, by filling them as uploads do. A group
+ * is full with its fullest disk, so large drives beside small ones may keep space that nothing can
+ * use. Pure.
+ */
+final class UsableSpace {
+  private static final int STEPS_PER_DISK = 500;
+
+  /** The space of a disk while it is filled. */
+  private static final class Space {
+    final long capacityBytes;
+    long freeBytes;
+
+    Space(long capacityBytes, long freeBytes) {
+      this.capacityBytes = capacityBytes;
+      this.freeBytes = freeBytes;
+    }
+  }
+
+  /** The disks that are online. An offline one is expected to return with enough room. */
+  private final Map<DiskId, Space> disks = new HashMap<>();
+
+  private UsableSpace(StatusSnapshot snapshot) {
+    var devices =
+        snapshot.map().disks().stream()
+            .filter(place -> snapshot.isReadable(place.disk()))
+            .collect(Collectors.groupingBy(snapshot::device));
+    for (var sharers : devices.values()) {
+      for (var place : sharers) {
+        var status = snapshot.disk(place.disk()).status();
+        // Folders on one drive each report all its free space, unless their size is limited.
+        long parts =
+            Math.clamp(
+                Math.round(
+                    (double) status.capacityBytes()
+                        * sharers.size()
+                        / Math.max(1, place.drive().capacityBytes())),
+                1,
+                sharers.size());
+        disks.put(
+            place.disk(), new Space(status.capacityBytes() / parts, status.freeBytes() / parts));
+      }
+    }
+  }
+
+  /** Returns the bytes of objects that still fit into stripes of a kind, without compression. */
+  static long of(StatusSnapshot snapshot, StripeKind kind) {
+    return new UsableSpace(snapshot).fill(snapshot.map().groups(kind)) * kind.scheme().k();
+  }
+
+  /** Returns the sum of the shard lengths of all stripes that fit. */
+  private long fill(List<PlacementGroup> groups) {
+    var open = new ArrayList<>(groups);
+    var random = new SplittableRandom(0);
+    long step = 1 + groups.stream().mapToLong(this::room).max().orElse(0) / STEPS_PER_DISK;
+    long filled = 0;
+    while (!open.isEmpty()) {
+      var group = GroupChoice.choose(open, this::usage, random);
+      long bytes = Math.min(step, room(group));
+      spaces(group).forEach(space -> space.freeBytes -= bytes);
+      filled += bytes;
+      if (bytes < step) {
+        open.remove(group);
+      }
+    }
+    return filled;
+  }
+
+  private Stream<Space> spaces(PlacementGroup group) {
+    return group.disks().stream().filter(disks::containsKey).map(disks::get);
+  }
+
+  private long room(PlacementGroup group) {
+    return spaces(group).mapToLong(space -> space.freeBytes).min().orElse(0);
+  }
+
+  private double usage(DiskId disk) {
+    var space = disks.get(disk);
+    return space == null ? 0 : 1 - (double) space.freeBytes / Math.max(1, space.capacityBytes);
+  }
+}

@@ -1,0 +1,143 @@
+package ninebark.deploy.setup.plan;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
+
+/** Gives disks their device classes, and chooses one for storage classes that name none. Pure. */
+final class DeviceClasses {
+  /** The fewest disks on which data survives the failure of any two. */
+  private static final int MIN_DISKS = 3;
+
+  /** The fewest disks that reach eleven nines. */
+  private static final int DURABLE_DISKS = 5;
+
+  /** With fewer AZs, half of all shards must be parity to survive the failure of one. */
+  private static final int MIN_AZS = 3;
+
+  private DeviceClasses() {}
+
+  /**
+   * Returns the disks with their configured classes, or else those of their drives. A disk keeps
+   * flash or hdd when another kind of drive replaces its own, so that its placement groups stay in
+   * use.
+   */
+  static List<DiskLocation> label(List<DiskLocation> disks, NinebarkConfig config)
+      throws ConfigException {
+    var labelled = new ArrayList<DiskLocation>();
+    for (var disk : disks) {
+      var labels = configured(config, name -> isMatch(disk, name));
+      if (labels.size() > 1) {
+        throw new ConfigException(
+            "configuration of device classes",
+            List.of(
+                "device-classes: disk %s on %s has the labels %s, expected one"
+                    .formatted(disk.disk(), disk.node(), String.join(" and ", labels))));
+      }
+      labelled.add(disk.withDeviceClass(labels.stream().findFirst().or(() -> detected(disk))));
+    }
+    return labelled;
+  }
+
+  private static Optional<String> detected(DiskLocation disk) {
+    return disk.drive().equals(Drive.UNKNOWN)
+        ? Optional.empty()
+        : Optional.of(
+            disk.deviceClass()
+                .filter(DeviceClass::isLabel)
+                .orElse(disk.drive().deviceClass().label()));
+  }
+
+  /** Returns true if the configuration of its folder, or else the kernel, calls a drive flash. */
+  static boolean isFlash(Drive drive, NinebarkConfig config) {
+    return configured(config, name -> contains(name, drive)).stream()
+        .filter(DeviceClass::isLabel)
+        .findFirst()
+        .orElse(drive.deviceClass().label())
+        .equals(DeviceClass.FLASH.label());
+  }
+
+  private static List<String> configured(NinebarkConfig config, Predicate<String> isMatch) {
+    return config.deviceClasses().entrySet().stream()
+        .filter(entry -> entry.getValue().stream().anyMatch(isMatch))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  static boolean isMatch(DiskLocation disk, String name) {
+    return disk.node().equals(name)
+        || contains(name, disk.drive())
+        || (!name.isEmpty() && disk.disk().toString().startsWith(name));
+  }
+
+  private static boolean contains(String folder, Drive drive) {
+    return folder.startsWith("/")
+        && Path.of(drive.folder()).startsWith(Path.of(folder).normalize());
+  }
+
+  /**
+   * Returns the device class with the most space, or for an archive the hard disks; empty for all
+   * disks. Data leaves the device class on which the store began only for enough disks to be as
+   * durable.
+   */
+  static Optional<String> choose(ClusterMap map, boolean isArchive) {
+    var byClass =
+        map.disks().stream()
+            .filter(disk -> !map.draining().contains(disk.disk()))
+            .collect(Collectors.groupingBy(DiskLocation::deviceClass));
+    if (byClass.size() < 2 || byClass.containsKey(Optional.<String>empty())) {
+      return Optional.empty();
+    }
+    var original = original(map);
+    int minDisks =
+        map.groups().isEmpty()
+            ? MIN_DISKS
+            : Math.clamp(
+                byClass.getOrDefault(original, map.disks()).size(), MIN_DISKS, DURABLE_DISKS);
+    long minAzs = Math.min(MIN_AZS, azCount(map.disks()));
+    var hdd = Optional.of(DeviceClass.HDD.label());
+    return byClass.keySet().stream()
+        .filter(
+            label ->
+                label.equals(original)
+                    || (byClass.get(label).size() >= minDisks
+                        && azCount(byClass.get(label)) >= minAzs))
+        .max(
+            Comparator.comparing((Optional<String> label) -> isArchive && label.equals(hdd))
+                .thenComparingLong(label -> capacityBytes(byClass.get(label)))
+                .thenComparing(label -> label.orElseThrow()))
+        .flatMap(label -> label);
+  }
+
+  /** Returns the device class of the first placement group; empty if it has several. */
+  private static Optional<String> original(ClusterMap map) {
+    var labels =
+        map.groups().stream()
+            .limit(1)
+            .flatMap(group -> group.disks().stream())
+            .map(disk -> map.location(disk).flatMap(DiskLocation::deviceClass))
+            .distinct()
+            .toList();
+    return labels.size() == 1 ? labels.getFirst() : Optional.empty();
+  }
+
+  private static long azCount(List<DiskLocation> disks) {
+    return disks.stream().map(DiskLocation::az).distinct().count();
+  }
+
+  private static long capacityBytes(List<DiskLocation> disks) {
+    return disks.stream().mapToLong(disk -> disk.drive().capacityBytes()).sum();
+  }
+}
