@@ -33,6 +33,8 @@ disk:
   capacity-bytes: null
 # Labels instead of the detected flash and hdd: {hdd: [/mnt/d1, node-1, 3f2a]}. Name a folder, a node, or the beginning of a disk id.
 device-classes: {}
+# Your prices per TB of disk space and month, in any currency, for 'classes' and 'lifecycle preview': {flash: 8, hdd: 1.5}.
+prices: {}
 
 # ---- Access ----
 

@@ -30,6 +30,7 @@ import ninebark.deploy.admin.lifecycle.ClassesEndpoints;
 import ninebark.deploy.admin.lifecycle.LifecycleEndpoints;
 import ninebark.deploy.admin.lifecycle.NextAction;
 import ninebark.deploy.admin.lifecycle.ReencodingEndpoints;
+import ninebark.deploy.admin.lifecycle.StorageCosts;
 import ninebark.deploy.admin.migrate.OriginEndpoints;
 import ninebark.deploy.admin.quota.QuotaEndpoints;
 import ninebark.deploy.admin.replicate.ReplicateEndpoints;
@@ -155,9 +156,11 @@ final class StoreAdmin {
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
     endpoints.putAll(
         ExplainEndpoints.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
-    endpoints.putAll(ClassesEndpoints.of(data.index, buckets, config, data.classes));
+    Supplier<StorageCosts> costs =
+        () -> StorageCosts.of(data.classes, data.map.get(), config.prices());
+    endpoints.putAll(ClassesEndpoints.of(data.index, buckets, config, data.classes, costs));
     endpoints.putAll(
-        new LifecycleEndpoints(data.index, workers.rules, order, config.lifecycle(), clock)
+        new LifecycleEndpoints(data.index, workers.rules, order, costs, config.lifecycle(), clock)
             .endpoints(workers.lifecycle));
     endpoints.putAll(
         StatusEndpoints.of(s3.url(gateway.address()), status, gateway.recentRequests()));

@@ -9,7 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.metadata.BucketId;
+import java.util.SortedMap;
+import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.LifecycleCandidate.Kind;
@@ -84,6 +85,8 @@ public final class LifecyclePreview {
    * @param unaffected versions under the prefixes of rules that no rule will ever act on
    * @param onLegalHold the unaffected versions that have a legal hold
    * @param versionCount versions examined: those under the prefixes of rules
+   * @param bytes the data after all actions, by days from now and by class; day 0 is the present
+   *     state
    */
   public record Forecast(
       Instant at,
@@ -92,7 +95,8 @@ public final class LifecyclePreview {
       Tally unaffected,
       Tally onLegalHold,
       long versionCount,
-      long uploadCount) {}
+      long uploadCount,
+      SortedMap<Integer, Map<String, Long>> bytes) {}
 
   /**
    * Groups the actions of one line.
@@ -105,30 +109,32 @@ public final class LifecyclePreview {
   /** Evaluates the rules for all versions and uploads under their prefixes. */
   public static Forecast of(
       Index index,
-      BucketId bucket,
+      Bucket bucket,
       LifecycleEvaluator rules,
       ClassOrder classOrder,
       LifecycleConfig config,
       Instant now)
       throws IOException {
     var count = new Counter(config.day(), now);
+    var space = new SpaceForecast(rules, classOrder, config.day(), now, bucket.versioning());
     var versions =
         new BucketWalk.Versions(
-            index, bucket, rules.versionPrefixes(), Optional.empty(), config.pageCount());
+            index, bucket.id(), rules.versionPrefixes(), Optional.empty(), config.pageCount());
     for (var page = versions.next(); !page.isEmpty(); page = versions.next()) {
       for (var version : page) {
         count.add(rules.evaluate(version, classOrder, config.day(), now), version);
+        space.add(version);
       }
     }
     var uploads =
         new BucketWalk.Uploads(
-            index, bucket, rules.uploadPrefixes(), Optional.empty(), config.pageCount());
+            index, bucket.id(), rules.uploadPrefixes(), Optional.empty(), config.pageCount());
     for (var page = uploads.next(); !page.isEmpty(); page = uploads.next()) {
       for (var upload : page) {
         count.addUpload(rules.evaluate(upload.key(), upload.initiated(), config.day(), now));
       }
     }
-    return count.forecast(rules);
+    return count.forecast(rules, space);
   }
 
   private static final class LineBuilder {
@@ -228,7 +234,7 @@ public final class LifecyclePreview {
       line.add(due, Horizon.of(due.at(), now, day), bytes);
     }
 
-    Forecast forecast(LifecycleEvaluator rules) {
+    Forecast forecast(LifecycleEvaluator rules, SpaceForecast space) {
       var idleRules = new ArrayList<>(rules.ruleNames());
       lines.keySet().forEach(key -> idleRules.remove(key.rule()));
       return new Forecast(
@@ -238,7 +244,8 @@ public final class LifecyclePreview {
           unaffected,
           onLegalHold,
           versions,
-          uploads);
+          uploads,
+          space.bytes());
     }
   }
 }

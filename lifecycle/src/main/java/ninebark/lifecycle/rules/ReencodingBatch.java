@@ -148,7 +148,7 @@ final class ReencodingBatch {
   }
 
   /** Returns the class, or the class whose encoding the version's access tier has. */
-  private static String encodingClass(Kind.Stored stored) {
+  static String encodingClass(Kind.Stored stored) {
     return stored
         .accessHistory()
         .map(usage -> usage.tier().equivalentClass())

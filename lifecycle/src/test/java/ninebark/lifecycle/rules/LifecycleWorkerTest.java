@@ -367,7 +367,7 @@ class LifecycleWorkerTest {
             rule("idle", "9", 1));
     now = now.plus(DAY.multipliedBy(2));
     var forecast =
-        LifecyclePreview.of(index, bucket("bucket").id(), rules, ClassOrder.NONE, CONFIG, now);
+        LifecyclePreview.of(index, bucket("bucket"), rules, ClassOrder.NONE, CONFIG, now);
     assertThat(forecast.lines())
         .extracting(LifecyclePreview.Line::rule, LifecyclePreview.Line::byHorizon)
         .containsExactly(
@@ -378,6 +378,10 @@ class LifecycleWorkerTest {
         .isEqualTo(Instant.parse("2026-01-03T00:00:00Z"));
     assertThat(forecast.idleRules()).containsExactly("idle");
     assertThat(forecast.versionCount()).isEqualTo(21);
+    assertThat(forecast.bytes())
+        .containsEntry(0, Map.of("STANDARD", 147L))
+        .containsEntry(1, Map.of("STANDARD", 140L))
+        .containsEntry(30, Map.of());
     assertThat(objects("bucket")).isEqualTo(30);
     assertThat(index.query(new Query.FindLifecycleProgress(bucket("bucket").id()))).isEmpty();
   }

@@ -563,7 +563,7 @@ class MonthOfLifeTest {
     var bucket = bucket(compared);
     return LifecyclePreview.of(
             index,
-            bucket.id(),
+            bucket,
             source.rules(bucket, false).orElseThrow(),
             new ClassOrder(SCHEMES.keySet()),
             config(33),

@@ -45,7 +45,8 @@ final class ClassUsage {
     settings.classes().keySet().forEach(name -> sums.put(name, new Sum(name)));
   }
 
-  static ClassesView count(Index index, AllBuckets buckets, Settings settings) throws IOException {
+  static ClassesView count(Index index, AllBuckets buckets, Settings settings, StorageCosts costs)
+      throws IOException {
     var usage = new ClassUsage(index, settings);
     for (var bucket : buckets.list()) {
       Optional<LifecycleCandidatePage.Position> after = Optional.empty();
@@ -55,10 +56,10 @@ final class ClassUsage {
         after = page.resumeAfter();
       } while (after.isPresent());
     }
-    return usage.view();
+    return usage.view(costs);
   }
 
-  private ClassesView view() throws IOException {
+  private ClassesView view(StorageCosts costs) throws IOException {
     var deleted = new AtomicLong();
     PackUse.forEach(index, use -> deleted.addAndGet(use.deletedBytes()));
     var all = new ArrayList<ClassesView.StorageClass>();
@@ -69,16 +70,25 @@ final class ClassUsage {
           all.add(
               new ClassesView.StorageClass(
                   name,
-                  kind.map(one -> one.longTermKind().scheme().toString()),
+                  kind.map(one -> one.longTermKind().withoutCompression().toString()),
                   config.flatMap(StorageClassConfig::compression).isPresent(),
                   config.flatMap(StorageClassConfig::archive).isPresent(),
                   sum.count,
                   sum.bytes,
                   sum.onDisks.bytes(),
                   sum.onDisks.shards(),
+                  costs.ofStored(sum.equivalentClass, sum.onDisks.bytes()).perMonth(),
                   settings.available().refusal(name)));
         });
-    return new ClassesView(List.copyOf(all), deleted.get());
+    var untiered =
+        sums.values().stream()
+            .map(
+                sum ->
+                    sum.equivalentClass.equals(StorageClasses.STANDARD)
+                        ? costs.ofStored(StorageClasses.STANDARD, sum.onDisks.bytes())
+                        : costs.ofData(Map.of(StorageClasses.STANDARD, sum.stripedBytes)))
+            .reduce(StorageCosts.Cost.NOTHING, StorageCosts.Cost::plus);
+    return new ClassesView(List.copyOf(all), deleted.get(), untiered);
   }
 
   private void add(Bucket bucket, List<LifecycleCandidate> page) throws IOException {
@@ -95,6 +105,7 @@ final class ClassUsage {
         (version, _, row) -> {
           var sum = versions.get(version);
           for (var extent : row.extents()) {
+            sum.stripedBytes += extent.length();
             map.group(extent.group())
                 .ifPresent(
                     group ->
@@ -124,6 +135,7 @@ final class ClassUsage {
 
     long count;
     long bytes;
+    long stripedBytes;
     StoredSize onDisks = StoredSize.NOTHING;
 
     Sum(String equivalentClass) {

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.lifecycle;
 
 import java.util.Map;
+import java.util.function.Supplier;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.services.admin.AdminAction;
@@ -16,12 +17,16 @@ public final class ClassesEndpoints {
   private ClassesEndpoints() {}
 
   public static Map<String, AdminEndpoint> of(
-      Index index, AllBuckets buckets, NinebarkConfig config, StorageClasses classes) {
+      Index index,
+      AllBuckets buckets,
+      NinebarkConfig config,
+      StorageClasses classes,
+      Supplier<StorageCosts> costs) {
     var settings = new ClassUsage.Settings(config.classes(), classes);
     return Map.of(
         CLASSES,
         AdminEndpoint.get(
             AdminAction.GET_STATUS,
-            _ -> Response.json(ClassUsage.count(index, buckets, settings))));
+            _ -> Response.json(ClassUsage.count(index, buckets, settings, costs.get()))));
   }
 }

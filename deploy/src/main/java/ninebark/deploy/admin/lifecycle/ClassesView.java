@@ -7,8 +7,13 @@ import java.util.stream.Collectors;
 import ninebark.deploy.setup.text.Table;
 import ninebark.storagenode.units.Amounts;
 
-/** The size of each storage class, as {@code GET /classes} returns it. */
-record ClassesView(List<StorageClass> classes, long deletedBytesInPacks) {
+/**
+ * The size of each storage class, as {@code GET /classes} returns it.
+ *
+ * @param allInStandard the estimate for the same data without other classes
+ */
+record ClassesView(
+    List<StorageClass> classes, long deletedBytesInPacks, StorageCosts.Cost allInStandard) {
   private static final int CHART_CHARS = 30;
 
   /**
@@ -25,10 +30,16 @@ record ClassesView(List<StorageClass> classes, long deletedBytesInPacks) {
       long bytes,
       long diskBytes,
       long shards,
-      Optional<String> refusal) {}
+      Optional<Double> costPerMonth,
+      Optional<String> refusal) {
+    StorageCosts.Cost cost() {
+      return new StorageCosts.Cost(diskBytes, costPerMonth);
+    }
+  }
 
   String text() {
-    var table = new Table("class", "scheme", "versions", "data", "disk space", "share");
+    var table =
+        new Table("class", "scheme", "versions", "data", "disk space", "per month", "share");
     long all = classes.stream().mapToLong(StorageClass::bytes).sum();
     for (var one : classes) {
       int bar = all == 0 ? 0 : Math.round(CHART_CHARS * (one.bytes / (float) all));
@@ -44,10 +55,12 @@ record ClassesView(List<StorageClass> classes, long deletedBytesInPacks) {
                   "%s (x %.2f)",
                   Amounts.bytes(one.diskBytes),
                   one.diskBytes / (double) one.bytes),
+          one.diskBytes == 0 ? "-" : one.cost().text(),
           "#".repeat(bar) + ".".repeat(CHART_CHARS - bar));
     }
     return table.text()
         + "\n"
+        + totals()
         + "Disk space includes parity. The smallest objects are stored in the index and use none.\n"
         + (deletedBytesInPacks == 0
             ? ""
@@ -63,5 +76,19 @@ record ClassesView(List<StorageClass> classes, long deletedBytesInPacks) {
             .stream()
             .map(refusal -> refusal.getValue() + ": " + refusal.getKey() + "\n")
             .collect(Collectors.joining());
+  }
+
+  private String totals() {
+    var now =
+        classes.stream()
+            .map(StorageClass::cost)
+            .reduce(StorageCosts.Cost.NOTHING, StorageCosts.Cost::plus);
+    var table = new Table("total", "disk space", "per month");
+    table.row(
+        "if all were in STANDARD",
+        Amounts.bytes(allInStandard.storedBytes()),
+        allInStandard.text());
+    table.row("in these classes", Amounts.bytes(now.storedBytes()), now.text());
+    return table.text() + "\n" + now.plus(allInStandard).advice();
   }
 }

@@ -37,6 +37,7 @@ public record LifecycleEndpoints(
     Index index,
     DocumentRules rules,
     Supplier<ClassOrder> classOrder,
+    Supplier<StorageCosts> costs,
     LifecycleConfig config,
     InstantSource clock) {
   static final String STATUS = "/lifecycle";
@@ -79,12 +80,17 @@ public record LifecycleEndpoints(
         bucket -> {
           Optional<LifecycleDocument> document;
           try {
+            var stored =
+                index
+                    .query(new Query.ReadDocument(bucket.id(), LifecycleDocument.KIND.name()))
+                    .map(LifecycleDocument::of);
+            // Edited rules keep the minimum size of the bucket.
             document =
-                posted.isPresent()
-                    ? posted.map(xml -> LifecycleDocument.of(Optional.empty(), xml))
-                    : index
-                        .query(new Query.ReadDocument(bucket.id(), LifecycleDocument.KIND.name()))
-                        .map(LifecycleDocument::of);
+                posted
+                    .map(
+                        xml -> LifecycleDocument.of(stored.flatMap(LifecycleDocument::header), xml))
+                    .or(() -> stored);
+            document.ifPresent(LifecycleDocument::rules);
           } catch (S3Exception invalid) {
             return Response.error(400, "these rules are not valid: " + invalid.message());
           }
@@ -103,12 +109,13 @@ public record LifecycleEndpoints(
     var forecast =
         LifecyclePreview.of(
             index,
-            bucket.id(),
+            bucket,
             new LifecycleEvaluator(document, tiers),
             classOrder.get(),
             config,
             clock.instant());
-    return Response.json(PreviewView.of(bucket, forecast, unavailableClasses(document)));
+    return Response.json(
+        PreviewView.of(bucket, forecast, unavailableClasses(document), costs.get()));
   }
 
   /** Returns the classes that enabled rules name and this store does not have. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import ninebark.deploy.setup.text.Table;
 import ninebark.lifecycle.rules.LifecyclePreview;
 import ninebark.lifecycle.rules.LifecyclePreview.Horizon;
@@ -31,12 +32,28 @@ record PreviewView(
     List<String> idleRules,
     Tally unaffected,
     Tally onLegalHold,
-    List<String> unavailableClasses) {
+    List<String> unavailableClasses,
+    List<Space> space) {
+  /** The examined versions at one time: now, and whenever the rules have changed something. */
+  record Space(int afterDays, Map<String, Long> bytesByClass, StorageCosts.Cost cost) {}
+
   /** One kind of action of one rule: the first time, and the number of objects by time. */
   record Effect(String rule, String action, Instant first, Map<Horizon, Tally> when) {}
 
   static PreviewView of(
-      Bucket bucket, LifecyclePreview.Forecast forecast, List<String> unavailableClasses) {
+      Bucket bucket,
+      LifecyclePreview.Forecast forecast,
+      List<String> unavailableClasses,
+      StorageCosts costs) {
+    var space = new ArrayList<Space>();
+    forecast
+        .bytes()
+        .forEach(
+            (days, bytes) -> {
+              if (space.isEmpty() || !space.getLast().bytesByClass.equals(bytes)) {
+                space.add(new Space(days, bytes, costs.ofData(bytes)));
+              }
+            });
     return new PreviewView(
         bucket.name().value(),
         forecast.at(),
@@ -55,7 +72,8 @@ record PreviewView(
         forecast.idleRules(),
         forecast.unaffected(),
         forecast.onLegalHold(),
-        unavailableClasses);
+        unavailableClasses,
+        space);
   }
 
   String text() {
@@ -76,7 +94,7 @@ record PreviewView(
           "No transitions to these classes, which this store does not have: %s\n"
               .formatted(String.join(", ", unavailableClasses)));
     }
-    return text.toString();
+    return text + "\n" + spaceTable();
   }
 
   private String table() {
@@ -97,5 +115,24 @@ record PreviewView(
 
   private static String text(Tally tally) {
     return tally.count() + " (" + Amounts.bytes(tally.bytes()) + ")";
+  }
+
+  private String spaceTable() {
+    var table = new Table("these versions", "disk space", "per month", "data");
+    for (var one : space) {
+      table.row(
+          one.afterDays == 0 ? "now" : "after " + Amounts.count(one.afterDays, "day"),
+          Amounts.bytes(one.cost.storedBytes()),
+          one.cost.text(),
+          one.bytesByClass.entrySet().stream()
+              .map(data -> data.getKey() + " " + Amounts.bytes(data.getValue()))
+              .collect(Collectors.joining(", ")));
+    }
+    return table.text()
+        + "\nThe space is estimated with parity, and without the gain of compression.\n"
+        + space.stream()
+            .map(Space::cost)
+            .reduce(StorageCosts.Cost.NOTHING, StorageCosts.Cost::plus)
+            .advice();
   }
 }

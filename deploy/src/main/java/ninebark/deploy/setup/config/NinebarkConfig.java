@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import ninebark.gateway.GatewayConfig;
 import ninebark.gateway.client.KeyServiceConfig;
 import ninebark.gateway.http.ServerCertificates;
@@ -16,6 +17,7 @@ import ninebark.metadata.snapshot.SnapshotConfig;
 import ninebark.scrubber.rebalance.RebalanceConfig;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.scrub.ScrubConfig;
+import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.units.Amounts;
@@ -33,6 +35,7 @@ import ninebark.storagenode.units.Amounts;
  * @param topology number of disks where {@code disks} is empty
  * @param disk space on each disk
  * @param deviceClasses labels of disks, each with folders, nodes or beginnings of disk ids
+ * @param prices per TB of disk space and month, by device class
  * @param accounts accounts beside the root account
  * @param keyService encrypts the file of the root key
  * @param audit log of administrative changes and denied requests
@@ -53,6 +56,7 @@ public record NinebarkConfig(
     TopologyConfig topology,
     ShardStoreConfig disk,
     Map<String, List<String>> deviceClasses,
+    Map<String, Double> prices,
     List<AccountConfig> accounts,
     Optional<KeyServiceConfig> keyService,
     AuditConfig audit,
@@ -81,6 +85,7 @@ public record NinebarkConfig(
           List.of(),
           TopologyConfig.DEFAULT,
           ShardStoreConfig.DEFAULT,
+          Map.of(),
           Map.of(),
           List.of(),
           Optional.empty(),
@@ -121,6 +126,7 @@ public record NinebarkConfig(
               + " otherwise 'ninebark recover index' finds names whose data is gone. 0 s gives up"
               + " that data on purpose");
     }
+    prices.forEach((label, price) -> checkPrice(label, price, deviceClasses.keySet()));
     accounts = List.copyOf(accounts);
     disks = List.copyOf(disks);
     if (disks.stream().map(Path::toAbsolutePath).distinct().count() < disks.size()) {
@@ -175,6 +181,7 @@ public record NinebarkConfig(
         topology,
         disk,
         deviceClasses,
+        prices,
         accounts,
         keyService,
         audit,
@@ -193,5 +200,16 @@ public record NinebarkConfig(
         traces,
         classes,
         cluster);
+  }
+
+  private static void checkPrice(String label, double price, Set<String> configured) {
+    if (!DeviceClass.isLabel(label) && !configured.contains(label)) {
+      throw new IllegalArgumentException(
+          "prices: found '" + label + "', expected flash, hdd or a label of device-classes");
+    }
+    if (!Double.isFinite(price) || price < 0) {
+      throw new IllegalArgumentException(
+          "prices." + label + ": found " + price + ", expected 0 or more");
+    }
   }
 }

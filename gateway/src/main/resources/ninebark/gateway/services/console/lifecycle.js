@@ -118,6 +118,11 @@ function Preview({bucket, xml}) {
       <p class="quiet">${found.unaffected.count > 0 && html`Unchanged: ${count(found.unaffected.count, 'object')} (${bytes(found.unaffected.bytes)})${found.onLegalHold.count > 0 && `, ${number(found.onLegalHold.count)} of them because of a legal hold`}. `}
         ${found.idleRules.length > 0 && `Without effect now: ${found.idleRules.join(', ')}.`}</p>
       ${found.unavailableClasses.length > 0 && html`<p class="notice warning">This store does not have ${found.unavailableClasses.join(', ')}: objects are not moved there.</p>`}
+      <${Table} caption="Space and cost" rows=${found.space.map((one, key) => ({...one, key}))} columns=${[
+        {name: 'these objects', of: one => (one.afterDays ? `after ${count(one.afterDays, 'day')}` : 'now')},
+        {name: 'disk space without compression', number: true, of: one => bytes(one.cost.storedBytes)},
+        {name: 'cost per month', number: true, of: one => one.cost.perMonth?.toFixed(2) ?? '–'},
+      ]} />
       <${Source} command=${`lifecycle preview --bucket ${bucket}`} />
     `}<//>
   </section>`;
