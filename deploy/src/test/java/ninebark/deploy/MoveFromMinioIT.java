@@ -83,6 +83,66 @@ class MoveFromMinioIT {
     }
   }
 
+  @Test
+  void remote_tiers_are_announced_and_their_rules_follow_when_the_class_exists() throws Exception {
+    ClientTools.require("minio", MinioServer.isInstalled("minio"));
+    ClientTools.require("mc", MinioServer.isInstalled("mc"));
+    var body = Bodies.of(1, 1 << 20);
+    try (var minio = MinioServer.start(folder.resolve("minio"));
+        var provider = MinioServer.start(folder.resolve("provider"));
+        var before = minio.client();
+        var remote = provider.client()) {
+      remote.createBucket(r -> r.bucket("tier"));
+      before.createBucket(r -> r.bucket("logs"));
+      try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.PLAIN);
+          var after = store.client()) {
+        for (var command :
+            List.of(
+                "ilm tier add minio old WARM --bucket tier --endpoint %s --access-key %s --secret-key %s"
+                    .formatted(provider.endpoint(), MinioServer.ACCESS_KEY, MinioServer.SECRET_KEY),
+                "ilm rule add old/logs --transition-days 0 --transition-tier WARM --expire-days 9")) {
+          Program.run(mc(minio, store, command.split(" ")), TIMEOUT);
+        }
+        before.putObject(r -> r.bucket("logs").key("a"), RequestBody.fromBytes(body));
+        Await.await(
+            TIMEOUT,
+            () ->
+                "WARM"
+                    .equals(
+                        before.headObject(r -> r.bucket("logs").key("a")).storageClassAsString()));
+
+        assertThat(output(migrate(minio, store), 3))
+            .containsPattern("WARM +1 +1.0 MiB")
+            .contains("mc ilm tier add TYPE ALIAS WARM");
+        assertThat(after.getObjectAsBytes(r -> r.bucket("logs").key("a")).asByteArray())
+            .isEqualTo(body);
+        assertThat(after.getBucketLifecycleConfiguration(r -> r.bucket("logs")).rules())
+            .singleElement()
+            .matches(rule -> rule.transitions().isEmpty() && rule.expiration().days() == 9);
+      }
+      var config = Files.writeString(folder.resolve("warm.yaml"), "classes: {WARM: {}}");
+      try (var store =
+          StoreProcess.start(
+              folder.resolve("data"),
+              StoreProcess.Options.PLAIN.with("--config", config.toString()))) {
+        assertThat(output(migrate(minio, store), 0)).doesNotContain("remote tier");
+        assertThat(output(migrate(minio, store, "verify"), 0)).contains("both stores are equal");
+      }
+    }
+  }
+
+  private String output(ProcessBuilder program, int exitCode) throws Exception {
+    var file = folder.resolve("output");
+    var process = program.redirectErrorStream(true).redirectOutput(file.toFile()).start();
+    try {
+      assertThat(process.waitFor(TIMEOUT)).isTrue();
+      assertThat(process.exitValue()).as(Files.readString(file)).isEqualTo(exitCode);
+      return Files.readString(file);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
   /** Gives each command twice, before and after the switch, while an application writes. */
   private void switchOver(MinioServer minio, StoreProcess store, S3Client after) throws Exception {
     var isStopping = new AtomicBoolean();

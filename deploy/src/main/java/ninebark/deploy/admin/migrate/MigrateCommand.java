@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -13,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.deploy.setup.text.Table;
 import ninebark.deploy.setup.text.Terminal;
@@ -27,6 +29,7 @@ import ninebark.gateway.remote.migration.CopyProgress;
 import ninebark.gateway.remote.migration.DifferenceReport;
 import ninebark.gateway.remote.migration.DifferenceReport.Kind;
 import ninebark.gateway.remote.migration.Migration;
+import ninebark.gateway.remote.migration.RemoteTiers;
 import ninebark.gateway.remote.migration.StoreComparison;
 import ninebark.storagenode.units.Amounts;
 import ninebark.storagenode.units.ByteSize;
@@ -75,7 +78,9 @@ public final class MigrateCommand implements Callable<Integer> {
           "Delete copies of what was deleted in the old store since. Shows them and asks before.")
   private boolean isDeleting;
 
-  @Option(names = "--yes", description = "Delete without a question.")
+  @Option(
+      names = "--yes",
+      description = "Delete, and download from remote tiers, without a question.")
   private boolean isConfirmed;
 
   @Option(
@@ -131,6 +136,10 @@ public final class MigrateCommand implements Callable<Integer> {
       report(
           Amounts.count(migration.buckets().size(), "bucket")
               + " created or found in the new store");
+      if (!confirmsDownload(RemoteTiers.missing(from, to, migration.buckets()))) {
+        report("ninebark: no object was copied");
+        return ExitCode.SOFTWARE;
+      }
       if (isReadThrough) {
         admin.start(migration.buckets(), stores, environment);
         migration.setReadThrough();
@@ -199,6 +208,28 @@ public final class MigrateCommand implements Callable<Integer> {
     if (deleted > 0) {
       report(Amounts.count(deleted, "version") + " deleted, which the old store no longer has");
     }
+  }
+
+  /** Shows what is in remote tiers, and asks if there is a terminal. */
+  private boolean confirmsDownload(Map<String, LongSummaryStatistics> tiers) {
+    if (tiers.isEmpty()) {
+      return true;
+    }
+    var table = new Table("remote tier", "versions to copy", "size");
+    tiers.forEach(
+        (name, sizes) -> table.row(name, sizes.getCount(), Amounts.bytes(sizes.getSum())));
+    report(
+        "\n"
+            + table.text()
+            + "\nThe old store downloads these from its providers, which may charge for that. They need space on the disks of the new store.");
+    Stream.of("GLACIER", "DEEP_ARCHIVE")
+        .filter(tiers::containsKey)
+        .forEach(
+            name ->
+                report(
+                    "Objects that rules move to %1$s need RestoreObject in the new store, unless it has 'classes: {%1$s: {archive: null}}'."
+                        .formatted(name)));
+    return isConfirmed || !Terminal.isPresent() || Terminal.confirms("Copy them?");
   }
 
   /** Shows what would be deleted, and asks. Without a terminal, {@code --yes} is the answer. */

@@ -10,9 +10,12 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
+import ninebark.gateway.protocol.document.LifecycleDocument;
 import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.gateway.protocol.request.MigrationHeader;
 
@@ -195,9 +198,18 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       throws IOException, InterruptedException {
     var setting = place.setting();
     var expected = setting.meaning(document);
-    var found = setting.meaning(read(to, place.bucket(), setting));
+    var present = read(to, place.bucket(), setting);
+    var found = setting.meaning(present);
     if (found.equals(expected) || (isCopying && expected.isEmpty())) {
       return Optional.empty();
+    }
+    if (setting == BucketSetting.LIFECYCLE && !found.isEmpty()) {
+      var lacking = RuleTransitions.classes(document);
+      lacking.removeAll(RuleTransitions.classes(present));
+      // An earlier run has left out these transitions, whose classes may exist now.
+      if (found.equals(setting.meaning(RuleTransitions.without(document, lacking)))) {
+        return isCopying ? write(place, document) : Optional.of(lacksClasses(place, lacking));
+      }
     }
     if (found.isEmpty() || setting == BucketSetting.VERSIONING) {
       return isCopying
@@ -229,7 +241,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
   /** Returns the document of a setting; empty if the bucket does not have it. */
   public static String read(S3Client store, String bucket, BucketSetting setting)
       throws IOException, InterruptedException {
-    if (setting == BucketSetting.QUOTA && !hasQuotas(store)) {
+    if (setting == BucketSetting.QUOTA && !hasMinioApi(store)) {
       return "";
     }
     try {
@@ -244,8 +256,8 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     }
   }
 
-  /** Returns true if the store has quotas that can be read with MinIO's protocol. */
-  private static boolean hasQuotas(S3Client store) throws IOException, InterruptedException {
+  /** Returns true if the store has MinIO's admin API. */
+  public static boolean hasMinioApi(S3Client store) throws IOException, InterruptedException {
     try {
       // The header with the name of the server may be that of a proxy.
       var _ = store.send("GET", "/minio/health/live", Headers.EMPTY, BodyHandlers.discarding());
@@ -257,9 +269,11 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
 
   private Optional<Omission> write(Place place, String document)
       throws IOException, InterruptedException {
-    var body = document.getBytes(StandardCharsets.UTF_8);
     try {
-      var _ = to.send("PUT", place.setting().target(place.bucket(), true), Headers.EMPTY, body);
+      if (place.setting() == BucketSetting.LIFECYCLE) {
+        return writeRules(place, document);
+      }
+      put(place, document);
       return Optional.empty();
     } catch (S3Client.RequestRefusedException refused) {
       if (publicPolicies != PublicPolicies.OMIT && isBlocked(refused)) {
@@ -274,6 +288,46 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       }
       return Optional.of(place.omission(refused.reason(), remedy(place, refused, document)));
     }
+  }
+
+  private void put(Place place, String document) throws IOException, InterruptedException {
+    var _ =
+        to.send(
+            "PUT",
+            place.setting().target(place.bucket(), true),
+            Headers.EMPTY,
+            document.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Writes lifecycle rules, without the transitions to classes that the new store refuses. */
+  private Optional<Omission> writeRules(Place place, String document)
+      throws IOException, InterruptedException {
+    var lacking = new TreeSet<String>();
+    for (var rules = document;
+        !rules.isEmpty();
+        rules = RuleTransitions.without(document, lacking)) {
+      try {
+        put(place, rules);
+        break;
+      } catch (S3Client.RequestRefusedException refused) {
+        lacking.add(
+            RuleTransitions.classes(rules).stream()
+                .filter(name -> refused.reason().startsWith(LifecycleDocument.unavailable(name)))
+                .findFirst()
+                .orElseThrow(() -> refused));
+      }
+    }
+    return lacking.isEmpty() ? Optional.empty() : Optional.of(lacksClasses(place, lacking));
+  }
+
+  private Omission lacksClasses(Place place, SortedSet<String> names) {
+    return new Omission(
+        "transitions of bucket " + place.bucket(),
+        "they need the storage "
+            + (names.size() == 1 ? "class " : "classes ")
+            + String.join(", ", names),
+        "create each, at a provider with 'mc ilm tier add TYPE ALIAS %1$s ...' or on disks with 'classes: {%1$s: {}}' in the configuration; then %2$s"
+            .formatted(names.first(), again(from)));
   }
 
   private String remedy(Place place, S3Client.RequestRefusedException refused, String document)

@@ -21,7 +21,7 @@ record MinioLifecycle(String document, List<String> lost) {
   private static final String AFTER_DELETION = "DelMarkerExpiration";
 
   /** Parts of a rule that are no actions. */
-  private static final List<String> DESCRIPTION = List.of("ID", "Status", "Filter", "Prefix");
+  static final List<String> DESCRIPTION = List.of("ID", "Status", "Filter", "Prefix");
 
   static boolean isNeeded(String document) {
     return document.contains(ALL_VERSIONS) || document.contains(AFTER_DELETION);

@@ -90,8 +90,7 @@ public record StorageClasses(Map<String, StorageClass> byName) {
     return validated(headers.first("x-amz-storage-class").orElse(STANDARD));
   }
 
-  /** Returns the name of an available class, and refuses any other. */
-  public String validated(String name) {
+  private String validated(String name) {
     return switch (byName.get(name)) {
       case null -> throw S3Error.INVALID_STORAGE_CLASS.with("StorageClassRequested", name);
       case StorageClass.Unavailable(var _, var reason) ->

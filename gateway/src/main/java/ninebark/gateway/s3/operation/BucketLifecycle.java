@@ -9,6 +9,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.RequestDocument;
+import ninebark.gateway.s3.backend.StorageClasses;
 
 /**
  * GET and PUT /bucket?lifecycle. The default minimum object size for transitions is in a header
@@ -31,7 +32,7 @@ record BucketLifecycle(Backend backend) {
         LifecycleDocument.of(
             request.headers().first(LifecycleDocument.SMALL_OBJECTS_HEADER),
             RequestDocument.text(request, backend));
-    document.rules().targetClasses().forEach(backend.storageClasses()::validated);
+    document.rules().targetClasses().forEach(this::requireClass);
     if (BucketVersioning.hasMfaDelete(request)) {
       throw S3Error.INVALID_BUCKET_STATE.because(
           "A bucket with MFA delete cannot have a lifecycle configuration.");
@@ -50,5 +51,14 @@ record BucketLifecycle(Backend backend) {
         .header()
         .ifPresent(value -> headers.add(LifecycleDocument.SMALL_OBJECTS_HEADER, value));
     return headers.build();
+  }
+
+  private void requireClass(String name) {
+    var classes = backend.storageClasses();
+    if (!(classes.byName().get(name) instanceof StorageClasses.StorageClass.Available)) {
+      throw S3Error.INVALID_STORAGE_CLASS.because(
+          LifecycleDocument.unavailable(name)
+              + classes.refusal(name).map(reason -> " " + reason).orElse(""));
+    }
   }
 }
