@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.config.ConfigException;
@@ -35,6 +36,15 @@ final class DeviceClasses {
    */
   static List<DiskLocation> label(List<DiskLocation> disks, NinebarkConfig config)
       throws ConfigException {
+    var usual =
+        disks.stream()
+            .map(DiskLocation::drive)
+            .filter(drive -> !drive.equals(Drive.UNKNOWN))
+            .collect(Collectors.groupingBy(Drive::deviceClass, TreeMap::new, Collectors.counting()))
+            .entrySet()
+            .stream()
+            .max(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey);
     var labelled = new ArrayList<DiskLocation>();
     for (var disk : disks) {
       var labels = configured(config, name -> isMatch(disk, name));
@@ -45,18 +55,16 @@ final class DeviceClasses {
                 "device-classes: disk %s on %s has the labels %s, expected one"
                     .formatted(disk.disk(), disk.node(), String.join(" and ", labels))));
       }
-      labelled.add(disk.withDeviceClass(labels.stream().findFirst().or(() -> detected(disk))));
+      labelled.add(
+          disk.withDeviceClass(labels.stream().findFirst().or(() -> detected(disk, usual))));
     }
     return labelled;
   }
 
-  private static Optional<String> detected(DiskLocation disk) {
-    return disk.drive().equals(Drive.UNKNOWN)
-        ? Optional.empty()
-        : Optional.of(
-            disk.deviceClass()
-                .filter(DeviceClass::isLabel)
-                .orElse(disk.drive().deviceClass().label()));
+  /** A disk that was never reached counts as the usual kind, so that others can replace it. */
+  private static Optional<String> detected(DiskLocation disk, Optional<DeviceClass> usual) {
+    var kind = disk.drive().equals(Drive.UNKNOWN) ? usual : Optional.of(disk.drive().deviceClass());
+    return kind.map(one -> disk.deviceClass().filter(DeviceClass::isLabel).orElse(one.label()));
   }
 
   /** Returns true if the configuration of its folder, or else the kernel, calls a drive flash. */

@@ -121,6 +121,13 @@ class MixedDrivesTest {
   }
 
   @Test
+  void a_disk_that_was_never_reached_counts_as_the_usual_kind() throws Exception {
+    insert(2, 6);
+    disks.set(7, disks.get(7).withDrive(Drive.UNKNOWN));
+    assertThat(place(first(0, 0), "STANDARD")).isEqualTo("hdd");
+  }
+
+  @Test
   void folders_override_the_kernel_and_a_wide_scheme_takes_all_disks() throws Exception {
     configure(
         "{device-classes: {flash: [/mnt/d0/, /mnt/d1]}, classes: {WIDE: {scheme: 'RS(8,4)'}, FAST: {device-class: flash}}}");
