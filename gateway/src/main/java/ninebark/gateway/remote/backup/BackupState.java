@@ -35,7 +35,7 @@ record BackupState(Index index, DataCipher cipher) {
   /**
    * The last extension of locks.
    *
-   * @param head the moments up to this one are locked for the retention {@code keep}
+   * @param head the moments up to this time are locked for the retention {@code keep}
    */
   record Locks(Instant extended, Instant head, Duration keep) {
     static final Locks NONE = new Locks(Instant.EPOCH, Instant.EPOCH, Duration.ZERO);
