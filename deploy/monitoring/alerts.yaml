@@ -173,6 +173,15 @@ groups:
           description: >-
             It is late, has failed its check, or needs a newer copy of the root key. Run 'ninebark backup status'.
 
+      - alert: NinebarkTierProblem
+        expr: max by (job) (ninebark_tier_problems{job=~"ninebark.*"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A remote tier of {{ $labels.job }} needs attention"
+          description: >-
+            It cannot be reached, is paused, or has failed its check. Run 'ninebark tier list'.
+
       - alert: NinebarkRootKeyWithoutBackup
         expr: max by (job) (ninebark_status_root_key_backup{job=~"ninebark.*"}) == 0
         for: 1d

@@ -102,6 +102,14 @@ stripes:
   write-memory-bytes: 80 MiB
   # Buffers for downloads. Raise it for many large downloads at the same time.
   read-memory-bytes: 32 MiB
+  # Cache of a gateway for data of remote tiers, and for hot data of storage nodes.
+  cache:
+    # Its size in memory; 0 for none.
+    memory-bytes: 32 MiB
+    # A folder on flash for a larger cache, which is emptied at each start; null for none.
+    folder: null
+    # Its size in that folder.
+    folder-bytes: 10 GiB
 # Cache for object names and other metadata. Raise it for many millions of objects.
 metadata-cache-bytes: 64 MiB
 

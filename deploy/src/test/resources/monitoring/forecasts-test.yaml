@@ -24,7 +24,9 @@ tests:
       - {series: 'ninebark_backup_delay_seconds{job="ninebark-bad"}', values: "0+300x600"}
       - {series: 'ninebark_backup_delay_seconds{job="ninebark-good"}', values: "20x600"}
       - {series: 'ninebark_backup_problems{job="ninebark-bad"}', values: "1x600"}
+      - {series: 'ninebark_tier_problems{job="ninebark-bad"}', values: "1x600"}
       - {series: 'ninebark_backup_problems{job="ninebark-good"}', values: "0x600"}
+      - {series: 'ninebark_tier_problems{job="ninebark-good"}', values: "0x600"}
       # The other gateway does the background work.
       - {series: 'ninebark_scrub_oldest_verification_timestamp_seconds{job="ninebark-good", disk="1", instance="b"}', values: "0+300x600"}
     promql_expr_test:
@@ -35,4 +37,5 @@ tests:
           - {labels: '{alertname="NinebarkDisksFillUp", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkBackupBehind", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkBackupProblem", job="ninebark-bad"}', value: 1}
+          - {labels: '{alertname="NinebarkTierProblem", job="ninebark-bad"}', value: 1}
           - {labels: '{alertname="NinebarkScrubLate", job="ninebark-bad"}', value: 1}

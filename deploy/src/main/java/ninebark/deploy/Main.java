@@ -8,6 +8,7 @@ import java.util.List;
 import ninebark.deploy.admin.audit.AuditCommand;
 import ninebark.deploy.admin.backup.ArchiveCommand;
 import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.backup.TierCommand;
 import ninebark.deploy.admin.cert.CertCommand;
 import ninebark.deploy.admin.cluster.ClusterCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
@@ -87,6 +88,7 @@ public final class Main implements Runnable {
           RebalanceCommand.class,
           LifecycleCommand.class,
           ClassesCommand.class,
+          TierCommand.class,
           ReencodeCommand.class,
           ExplainCommand.class,
           AuditCommand.class,

@@ -15,12 +15,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.gateway.protocol.digest.Sha256;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +35,10 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/** Backups of real processes in a real MinIO, over HTTPS and with the policy of BACKUP.md. */
+/**
+ * Backups and remote tiers of real processes in a real MinIO, over HTTPS and with the policy of
+ * BACKUP.md.
+ */
 @Tag("soak")
 class BackupCrashIT {
   private static final String BUCKET = "photos";
@@ -54,6 +60,7 @@ class BackupCrashIT {
   private S3Client s3;
   private Path data;
   private String url;
+  private String storageClass = "STANDARD";
 
   @BeforeAll
   static void requireMinio() throws IOException {
@@ -106,12 +113,16 @@ class BackupCrashIT {
   }
 
   private void put(String key, int length) {
-    s3.putObject(r -> r.bucket(BUCKET).key(key), RequestBody.fromBytes(content(key, length)));
+    s3.putObject(
+        r -> r.bucket(BUCKET).key(key).storageClass(storageClass),
+        RequestBody.fromBytes(content(key, length)));
   }
 
   private void putParts(String key, int count) {
     var bytes = content(key, count * PART_BYTES);
-    var upload = s3.createMultipartUpload(r -> r.bucket(BUCKET).key(key)).uploadId();
+    var upload =
+        s3.createMultipartUpload(r -> r.bucket(BUCKET).key(key).storageClass(storageClass))
+            .uploadId();
     var parts =
         IntStream.rangeClosed(1, count)
             .mapToObj(
@@ -142,10 +153,14 @@ class BackupCrashIT {
     return backup("start", "--to", url, "--wait");
   }
 
-  private String restore() {
+  private String restore(String... more) {
     return CommandOutput.withExitCode(
         new RestoreCommand(PROVIDER),
-        List.of("--from", url, "--key", "" + folder.resolve("saved.key"), "--data", "" + data));
+        Stream.concat(
+                Stream.of(more),
+                Stream.of(
+                    "--from", url, "--key", "" + folder.resolve("saved.key"), "--data", "" + data))
+            .toList());
   }
 
   private List<S3Object> listing() {
@@ -237,19 +252,88 @@ class BackupCrashIT {
   @Test
   void a_hundred_thousand_objects_and_one_of_many_parts_leave_in_few_requests_and_return_equal()
       throws Exception {
-    options = StoreProcess.Options.LAUNCHED;
-    startFirst();
-    // Each tenth object is too long for the index.
-    inParallel(
-        IntStream.range(0, 100_000).boxed(), i -> put("small/" + i, i % 10 == 0 ? 20_000 : 1_000));
-    putParts("parts", 20);
-    var before = listing();
+    var before = fill();
 
     measure("backup", this::backUp);
     measure("check", () -> backup("check", "--all"));
     loseStore();
     measure("restore", this::restore);
     assertEqualTo(before);
+  }
+
+  private String tier(String... arguments) {
+    return new StoreTiers(data, PROVIDER).run(arguments);
+  }
+
+  /** Runs a command, and waits until a number of the tier is 0, or the store was killed. */
+  private String tierUntilNo(String field, String... command) {
+    var printed = tier(command);
+    var done = Pattern.compile("\"" + field + "\" ?: ?0");
+    Waiting.await(
+        Duration.ofMinutes(20),
+        () -> {
+          Pace.pause(Duration.ofMillis(100 + expected.size() / 10));
+          return ProcessHandle.of(store.pid()).isEmpty()
+              || done.matcher(tier("list", "--json")).find();
+        });
+    return printed;
+  }
+
+  private String offload() {
+    return tierUntilNo("waitingBytes", "add", storageClass, "--to", url);
+  }
+
+  private String drain() {
+    return tierUntilNo("remoteBytes", "drain", storageClass);
+  }
+
+  @Test
+  void kill_at_each_request_of_a_tier_loses_nothing_and_leaves_no_orphan() throws Exception {
+    storageClass = "GLACIER_IR";
+    startFirst();
+    putParts("parts", 2);
+
+    assertThat(killAtEach("PUT .*", this::offload)).isGreaterThanOrEqualTo(3);
+    put("striped", 200_000);
+    putParts("more parts", 2);
+    assertThat(killAtEach("GET .*/(packs|manifests)/.*", this::offload)).isGreaterThanOrEqualTo(3);
+    assertThat(tier("check", storageClass)).startsWith("0 ");
+    assertThat(tier("check", storageClass, "--all"))
+        .startsWith("0 ")
+        .contains(", " + packCount() + " packs and")
+        .doesNotContain("Pruned");
+    var before = listing();
+
+    loseStore();
+    assertThat(killAtEach("PUT .*|GET .*/packs/.*", () -> restore("--take-over"))).isPositive();
+    assertThat(tier("resume", storageClass, "--yes")).startsWith("0 ");
+    assertEqualTo(before);
+    assertThat(killAtEach("GET .*/packs/.*", this::drain)).isPositive();
+    minio.close();
+    assertEqualTo(before);
+  }
+
+  @Test
+  void a_tier_takes_and_returns_a_hundred_thousand_objects_in_few_requests() throws Exception {
+    storageClass = "GLACIER_IR";
+    var before = fill();
+
+    measure("to the tier", this::offload);
+    loseStore();
+    measure("take-over", () -> restore("--take-over"));
+    measure("back to the disks", this::drain);
+    minio.close();
+    assertEqualTo(before);
+  }
+
+  private List<S3Object> fill() throws IOException {
+    options = StoreProcess.Options.LAUNCHED;
+    startFirst();
+    // Each tenth object is too long for the index.
+    inParallel(
+        IntStream.range(0, 100_000).boxed(), i -> put("small/" + i, i % 10 == 0 ? 20_000 : 1_000));
+    putParts("parts", 20);
+    return listing();
   }
 
   private void measure(String name, Supplier<String> command) {

@@ -468,6 +468,66 @@ class CopyTableTest {
     }
   }
 
+  @Test
+  void a_remote_tier_keeps_each_kind_there_in_another_store_and_back() throws Exception {
+    startFirst();
+    var provider = new Site("provider", "");
+    var key = folder.resolve("saved.key").toString();
+    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    transition(first.versions(BUCKET).create().write().change());
+    // The rule takes the versions of STANDARD_IA too.
+    var classes = List.of("GLACIER_IR", "GLACIER", "DEEP_ARCHIVE");
+    Waiting.awaitAsserted(
+        TIMEOUT,
+        () ->
+            assertThat(
+                    first
+                        .client
+                        .document("/" + BUCKET + "?versions=&encoding-type=url")
+                        .all("Version"))
+                .filteredOn(version -> !classes.contains(version.required("StorageClass")))
+                .hasSize(1));
+    var yaml = OTHER_SCHEME + "lifecycle: {day-length: 10 min}";
+    first.restart(yaml);
+    var before = first.facts(BUCKET);
+
+    var tiers = new StoreTiers(first.data, environment());
+    provider.link.stallAfter(STALL_BYTES);
+    classes.forEach(
+        name -> tiers.succeed("add", name, "--to", provider.link.address() + "/tiers/" + name));
+    Await.await(TIMEOUT, provider.link::hasStalled);
+    provider.link.cut();
+    provider.link.repair();
+    first.restart(OTHER_SCHEME + "lifecycle: {day-length: 1 s}");
+    tiers.await("waitingBytes", 0);
+    first.restart(yaml);
+    assertAsDocumented("remote tier", before, first.facts(BUCKET));
+
+    var second = new Site("second", yaml);
+    for (var name : classes) {
+      var restore =
+          List.of(
+              "--from",
+              provider.link.address() + "/tiers/" + name,
+              "--take-over",
+              "--key",
+              key,
+              "--data",
+              "" + second.data);
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+          .startsWith("0 ");
+    }
+    assertThat(before.differences(second.facts(BUCKET)))
+        .as("only the version that no rule selects is missing, and restores are not kept")
+        .allMatch(difference -> List.of("empty", "restored").contains(difference.kind()));
+
+    classes.forEach(name -> tiers.succeed("drain", name));
+    first.restart(yaml);
+    tiers.await("remoteBytes", 0);
+    provider.link.cut();
+    assertAsDocumented("remote tier", before, first.facts(BUCKET));
+  }
+
   private static void backUp(Path data, String url) {
     var start = List.of("start", "--to", url, "--wait", "--data", "" + data);
     assertThat(CommandOutput.withExitCode(new BackupCommand(environment()), start))

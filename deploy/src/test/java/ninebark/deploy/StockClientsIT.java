@@ -372,6 +372,24 @@ class StockClientsIT {
   }
 
   @Test
+  void mc_adds_shows_and_removes_a_tier() throws Exception {
+    ClientTools.require("minio", MinioServer.isInstalled("minio") && MinioServer.isInstalled("mc"));
+    try (var minio = MinioServer.start(folder.resolve("provider"))) {
+      run(
+          "env",
+          "--chdir=" + folder,
+          "MC_CONFIG_DIR=" + folder.resolve("mc"),
+          MINIO_SCRIPTS.resolve("tier.sh").toString(),
+          store.endpoint().toString(),
+          StoreProcess.ACCESS_KEY,
+          StoreProcess.SECRET_KEY,
+          minio.endpoint().toString(),
+          MinioServer.ACCESS_KEY,
+          MinioServer.SECRET_KEY);
+    }
+  }
+
+  @Test
   void mc_copies_with_attributes_and_mirrors_each_change() throws Exception {
     ClientTools.require("mc", MinioServer.isInstalled("mc"));
     run(

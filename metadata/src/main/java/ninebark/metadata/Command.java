@@ -795,8 +795,14 @@ public sealed interface Command<R extends Reply> {
 
     /**
      * @param oldFirstStripe the first of the stripes that were read
+     * @param unshares true if copies keep the old stripes, although the class stays the same
      */
-    record Stripes(StripeId oldFirstStripe, List<Extent> extents) implements NewLocation {
+    record Stripes(StripeId oldFirstStripe, List<Extent> extents, boolean unshares)
+        implements NewLocation {
+      public Stripes(StripeId oldFirstStripe, List<Extent> extents) {
+        this(oldFirstStripe, extents, false);
+      }
+
       public Stripes {
         extents = List.copyOf(extents);
       }

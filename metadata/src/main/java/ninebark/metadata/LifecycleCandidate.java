@@ -42,6 +42,14 @@ public record LifecycleCandidate(
         tags = List.copyOf(tags);
       }
 
+      /**
+       * Returns the class that decides how the data is stored: that of the access tier, if there is
+       * one.
+       */
+      public String encodingClass() {
+        return accessHistory.map(history -> history.tier().equivalentClass()).orElse(storageClass);
+      }
+
       /** A version without an access history. */
       public Stored(ETag etag, long length, List<Tag> tags, ObjectLock lock, String storageClass) {
         this(etag, length, tags, lock, storageClass, Optional.empty());

@@ -37,4 +37,12 @@ public record ObjectInfo(
     tags = List.copyOf(tags);
     grants = List.copyOf(grants);
   }
+
+  /**
+   * Returns the class that decides how the data is stored: that of the access tier, if there is
+   * one.
+   */
+  public String encodingClass() {
+    return accessHistory.map(history -> history.tier().equivalentClass()).orElse(storageClass);
+  }
 }

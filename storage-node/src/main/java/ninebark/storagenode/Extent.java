@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A reference from an object to a part of its data: one stripe, or a member of a pack.
+ * A reference from an object to a part of its data: one stripe, or a member of a pack on the disks
+ * or at a provider.
  *
  * <p>Data shard i holds the bytes {@code [i*shardBytes, (i+1)*shardBytes)} of the stored stripe.
  * Data shards that begin at or after {@code storedLength} would be all zero, so they are implied
@@ -14,7 +15,9 @@ import java.util.Optional;
  * @param shardBytes the length of each shard
  * @param compressedLength the stripe's length after compression; empty if it is not compressed
  * @param encryptedAs the stripe's id when it was encrypted; empty if that is its present one
- * @param inPack present if the stripe is a pack, of which this extent is a member
+ * @param inPack present if the stripe is a pack, of which this extent is a member, and which is on
+ *     the disks
+ * @param remote present if the stripe is a pack at a provider; then it has neither group nor shards
  */
 public record Extent(
     StripeId stripe,
@@ -23,7 +26,15 @@ public record Extent(
     int shardBytes,
     Optional<Integer> compressedLength,
     Optional<StripeId> encryptedAs,
-    Optional<InPack> inPack) {
+    Optional<InPack> inPack,
+    Optional<Remote> remote) {
+  /**
+   * The place of a member in a pack of a remote tier.
+   *
+   * @param sha256 of the stored bytes, so that they are verified without their key
+   */
+  public record Remote(String tier, int offset, String sha256) {}
+
   /**
    * The place of a member in its pack.
    *
@@ -56,12 +67,34 @@ public record Extent(
 
   /** Creates an extent that is not compressed. */
   public Extent(StripeId stripe, GroupId group, int length, int shardBytes) {
-    this(stripe, group, length, shardBytes, Optional.empty(), Optional.empty(), Optional.empty());
+    this(
+        stripe,
+        group,
+        length,
+        shardBytes,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  /** Returns the extent of stored bytes at a provider. */
+  public static Extent remote(StoredForm form, StripeId pack, Remote place) {
+    return new Extent(
+        pack,
+        GroupId.NONE,
+        form.length(),
+        form.storedLength(),
+        Optional.of(form.plainLength()).filter(plain -> plain < form.length()),
+        Optional.of(form.encryptionId()),
+        Optional.empty(),
+        Optional.of(place));
   }
 
   /** Returns the same data with its compressed length. */
   public Extent compressedTo(int stored) {
-    return new Extent(stripe, group, length, shardBytes, Optional.of(stored), encryptedAs, inPack);
+    return new Extent(
+        stripe, group, length, shardBytes, Optional.of(stored), encryptedAs, inPack, remote);
   }
 
   /** Returns the same encrypted data as another stripe. */
@@ -73,7 +106,8 @@ public record Extent(
         shardBytes,
         compressedLength,
         Optional.of(encryptionId()).filter(id -> !id.equals(newStripe)),
-        inPack);
+        inPack,
+        remote);
   }
 
   /** Returns the same encrypted data as a member of a pack. */
@@ -85,7 +119,8 @@ public record Extent(
         pack.shardBytes,
         compressedLength,
         Optional.of(encryptionId()),
-        Optional.of(new InPack(offset, memberBytes, pack.storedLength())));
+        Optional.of(new InPack(offset, memberBytes, pack.storedLength())),
+        Optional.empty());
   }
 
   /** Returns the object's bytes in these extents. */
@@ -93,13 +128,22 @@ public record Extent(
     return extents.stream().mapToLong(Extent::length).sum();
   }
 
+  public boolean isRemote() {
+    return remote.isPresent();
+  }
+
+  public boolean isIn(String tier) {
+    return remote.filter(place -> place.tier.equals(tier)).isPresent();
+  }
+
+  /** Returns true for a member of a pack on the disks. */
   public boolean isPacked() {
     return inPack.isPresent();
   }
 
   /** Returns the position of the stored bytes in their stripe. */
   public int offset() {
-    return inPack.isPresent() ? inPack.get().offset : 0;
+    return inPack.isPresent() ? inPack.get().offset : remote.map(Remote::offset).orElse(0);
   }
 
   /** Returns the extent of the whole stripe, which is equal for all members of a pack. */

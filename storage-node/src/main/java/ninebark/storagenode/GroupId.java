@@ -2,6 +2,9 @@ package ninebark.storagenode;
 
 /** The number of a placement group; never reused. */
 public record GroupId(int value) {
+  /** The group of extents that are on no disk. No cluster map has it. */
+  public static final GroupId NONE = new GroupId(Integer.MAX_VALUE);
+
   public GroupId {
     if (value < 0) {
       throw new IllegalArgumentException(

@@ -54,7 +54,8 @@ public interface Stripes {
 
   /**
    * Erases the shards of these stripes, and the whole pack of a member. Skips offline disks;
-   * scrubbing finds the shards left there.
+   * scrubbing finds the shards left there. Skips remote extents, whose packs are pruned by their
+   * tier.
    */
   void erase(Collection<Extent> extents) throws IOException;
 }

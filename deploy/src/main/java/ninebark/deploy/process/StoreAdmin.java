@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.audit.DenialEndpoints;
 import ninebark.deploy.admin.backup.BackupEndpoints;
+import ninebark.deploy.admin.backup.TierEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
@@ -157,7 +158,7 @@ final class StoreAdmin {
     endpoints.putAll(
         ExplainEndpoints.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
     Supplier<StorageCosts> costs =
-        () -> StorageCosts.of(data.classes, data.map.get(), config.prices());
+        () -> StorageCosts.of(data.classes, data.map.get(), config.prices()).with(data.tiers.all());
     endpoints.putAll(ClassesEndpoints.of(data.index, buckets, config, data.classes, costs));
     endpoints.putAll(
         new LifecycleEndpoints(data.index, workers.rules, order, costs, config.lifecycle(), clock)
@@ -180,6 +181,7 @@ final class StoreAdmin {
             .endpoints());
     var backup = new BackupEndpoints(s3.backup, s3.restores, data.localKey.accessKeyId());
     endpoints.putAll(backup.endpoints());
+    endpoints.putAll(new TierEndpoints(s3.tierCommands, s3.tiers, workers.reencodings).endpoints());
     endpoints.putAll(new ImportEndpoints(gateway.identities()).endpoints());
     endpoints.putAll(
         new KeysEndpoints(
@@ -270,6 +272,7 @@ final class StoreAdmin {
                     .toList(),
             gateway::deliveryProblems,
             s3.backup::knownStatus,
+            s3.tiers::status,
             s3.replicatedBuckets::sites,
             failedCommands,
             resources.workers()),
@@ -336,7 +339,7 @@ final class StoreAdmin {
   private List<ConfiguredClass> configuredClasses() {
     var configured = new ArrayList<ConfiguredClass>();
     data.classes
-        .byName()
+        .configured()
         .forEach(
             (name, one) -> {
               var longTerm = one.longTermKind().withoutCompression();

@@ -29,6 +29,7 @@ import ninebark.deploy.setup.plan.NewDisks;
 import ninebark.gateway.access.Account;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.remote.tier.Tiers;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.CurrentClusterMap;
@@ -87,6 +88,7 @@ final class StoreData {
 
   final Index index;
   final CurrentClusterMap map;
+  final Tiers tiers;
   final StorageClasses classes;
   final Disks disks;
   final JoiningDisks joiningDisks;
@@ -133,7 +135,8 @@ final class StoreData {
     if (membership.isEmpty()) {
       DiskFolders.requireAll(config, folder, map.get());
     }
-    classes = ClusterPlan.classes(map.get(), config);
+    tiers = resources.add(new Tiers(index, cipher, clock, meters));
+    classes = new StorageClasses(ClusterPlan.classes(map.get(), config).configured(), tiers);
     connectJoinedNodes(map.get());
     indexDrives = IndexDrives.of(config);
     var newDisks = openDisks(memory);

@@ -7,6 +7,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -31,6 +32,8 @@ import ninebark.gateway.remote.backup.Restores;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
+import ninebark.gateway.remote.tier.TierCommands;
+import ninebark.gateway.remote.tier.TierWorker;
 import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.metadata.TracedIndex;
 import ninebark.storagenode.background.ClientTraffic;
@@ -40,6 +43,8 @@ final class StoreGateway {
   /** One worker hashes up to 16 uploads together, several times as fast as one core hashes one. */
   private static final int MD5_WORKERS =
       Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+
+  private static final Duration MIN_TIER_INTERVAL = Duration.ofSeconds(1);
 
   private final NinebarkConfig config;
   private final InstantSource clock;
@@ -55,6 +60,8 @@ final class StoreGateway {
   final ReplicatedBuckets replicatedBuckets;
   final Backup backup;
   final Restores restores;
+  final TierCommands tierCommands;
+  final TierWorker tiers;
 
   /**
    * @param drainTimeout returns the time for running requests when the store is closed
@@ -122,6 +129,21 @@ final class StoreGateway {
                 workers.isBackgroundLeader,
                 clock,
                 meters));
+    // The gateway has read the newest versions of the root key, which the tiers may need.
+    data.tiers.refresh();
+    tierCommands = new TierCommands(data.tiers, data.folder.cluster(), data.localKey.accessKeyId());
+    gateway.minio().setTiers(tierCommands);
+    tiers =
+        resources.add(
+            new TierWorker(
+                data.tiers,
+                new TierWorker.Setup(
+                    source,
+                    Collections.max(List.of(MIN_TIER_INTERVAL, config.lifecycle().interval())),
+                    config.garbageCollection().orphanAge(),
+                    workers.transitions::throttle,
+                    workers.isBackgroundLeader),
+                meters));
     restores =
         resources.add(
             new Restores(
@@ -132,7 +154,8 @@ final class StoreGateway {
                     data.classes,
                     identities,
                     () -> inputs.random().nextLong() & Long.MAX_VALUE,
-                    !data.rootKey.isInEnvironment())));
+                    !data.rootKey.isInEnvironment(),
+                    tierCommands)));
     auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
     data.shareSecrets();
@@ -142,6 +165,7 @@ final class StoreGateway {
     gateway.startBackgroundWork(isBackgroundLeader);
     replicatedBuckets.start(isBackgroundLeader);
     backup.start();
+    tiers.start();
   }
 
   private Replication replication(ClientTraffic traffic) {

@@ -32,6 +32,7 @@ import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.RealDiskFiles;
+import ninebark.storagenode.stripe.StripeCache;
 import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.stripe.StripeStore;
 
@@ -83,10 +84,15 @@ final class StoreWorkers {
     // Before the first status is requested.
     diskFailover.noteDisks();
     rebalancer = resources.add(rebalancer());
+    var cache =
+        resources.add(new StripeCache(config.stripes().cache(), data.nodes.isPresent(), meters));
     stripes = resources.add(stripes(config.stripes(), traffic, meters));
+    stripes.useCache(cache);
+    stripes.readRemotelyFrom(data.tiers);
     stripeRebalancer = resources.add(stripeRebalancer());
     snapshots = data.replica.map(present -> resources.add(snapshots(present), data.folder.index()));
     transitions = transitions();
+    transitions.setRemoteClasses(data.tiers);
     compactor =
         resources.add(
             new PackCompactor(

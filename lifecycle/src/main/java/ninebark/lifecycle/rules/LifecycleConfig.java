@@ -59,7 +59,7 @@ public record LifecycleConfig(
   }
 
   /** Returns the time between two searches for work: the shorter the day, the more often. */
-  Duration interval() {
+  public Duration interval() {
     var part = dayLength.dividedBy(1440);
     var interval = part.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : part;
     return interval.compareTo(MAX_INTERVAL) > 0 ? MAX_INTERVAL : interval;

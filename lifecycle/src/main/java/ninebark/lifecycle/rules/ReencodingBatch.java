@@ -78,13 +78,29 @@ final class ReencodingBatch {
      */
     final boolean isCovered;
 
+    /** The tier that takes its data. Without one, remote data returns to the disks. */
+    final Optional<String> tier;
+
     boolean isRewritten;
     boolean hasFailed;
 
-    Version(long length, StripeKind kind, boolean isCovered) {
+    Version(long length, StripeKind kind, boolean isCovered, Optional<String> tier) {
       this.length = length;
       this.kind = kind;
       this.isCovered = isCovered;
+      this.tier = tier;
+    }
+
+    /** Returns the extents that belong on the disks, or wait there for a tier. */
+    List<Extent> onDisks(ExtentReference.ReferencedExtents row) {
+      return row.extents().stream().filter(extent -> tier.isEmpty() || !extent.isRemote()).toList();
+    }
+
+    /** Returns true if its tier does not take the row, because copies share it. */
+    boolean needsOwnCopy(VersionExtents.Holder holder, ExtentReference.ReferencedExtents row) {
+      return holder.isShared()
+          && tier.isPresent()
+          && !row.extents().stream().allMatch(extent -> extent.isIn(tier.get()));
     }
   }
 
@@ -116,15 +132,18 @@ final class ReencodingBatch {
       if (candidate.kind() instanceof Kind.Stored stored
           && !candidate.created().isAfter(run.createdBefore())
           && (run.storageClass().equals(Reencoding.ALL)
-              || run.storageClass().equals(encodingClass(stored)))) {
+              || run.storageClass().equals(stored.encodingClass()))) {
         boolean isCovered = run.covers(candidate.created());
         examinedCount += isCovered ? 1 : 0;
-        var kind = kinds.get(encodingClass(stored));
+        var kind = kinds.get(stored.encodingClass());
         if (kind == null || map.groups(kind).isEmpty()) {
           unavailableCount++;
-          failure = "their storage class " + encodingClass(stored) + " is not available";
+          failure = "their storage class " + stored.encodingClass() + " is not available";
         } else {
-          versions.put(candidate.name(), new Version(stored.length(), kind, isCovered));
+          var tier =
+              Optional.of(stored.encodingClass())
+                  .filter(name -> transitions.remoteClasses().takes(name, stored.lock()));
+          versions.put(candidate.name(), new Version(stored.length(), kind, isCovered, tier));
         }
       }
     }
@@ -147,24 +166,23 @@ final class ReencodingBatch {
         });
   }
 
-  /** Returns the class, or the class whose encoding the version's access tier has. */
-  static String encodingClass(Kind.Stored stored) {
-    return stored
-        .accessHistory()
-        .map(usage -> usage.tier().equivalentClass())
-        .orElse(stored.storageClass());
-  }
-
   private void recompress(List<LifecycleCandidate> page, Map<VersionName, Version> versions)
       throws IOException {
-    var covered = versions.keySet().stream().filter(name -> versions.get(name).isCovered).toList();
+    var covered =
+        versions.keySet().stream()
+            .filter(name -> versions.get(name).isCovered || versions.get(name).tier.isPresent())
+            .toList();
     var due = new HashSet<VersionName>();
     VersionExtents.forEach(
         index,
         bucket.id(),
         covered,
-        (name, _, row) -> {
-          if (!due.contains(name) && !hasCompression(row.extents(), versions.get(name).kind)) {
+        (name, holder, row) -> {
+          var version = versions.get(name);
+          if (version.needsOwnCopy(holder, row)
+              || (version.isCovered
+                  && !due.contains(name)
+                  && !hasCompression(row.extents(), version.kind))) {
             due.add(name);
           }
         });
@@ -183,7 +201,9 @@ final class ReencodingBatch {
 
   private boolean hasCompression(List<Extent> extents, StripeKind kind) {
     try {
-      return stripes.matchCompression(extents, kind.compression());
+      // A test of each remote extent would be a request to its provider.
+      return extents.stream().anyMatch(Extent::isRemote)
+          || stripes.matchCompression(extents, kind.compression());
     } catch (IOException _) {
       // The transition reports it.
       return false;
@@ -221,7 +241,7 @@ final class ReencodingBatch {
       throws IOException {
     var destination = destination(version.kind);
     long before = bytes;
-    for (var extent : row.extents()) {
+    for (var extent : version.onDisks(row)) {
       boolean isDue = !extent.isPacked() || (version.isCovered && destination.lacks(extent));
       if (isDue && !holder.forbids(map, extent, version.kind.scheme())) {
         destination.packer.add(new Packer.Source(holder.partition(), row.reference(), extent));
@@ -271,7 +291,7 @@ final class ReencodingBatch {
         (name, holder, row) -> {
           var version = waiting.get(name);
           var destination = destination(version.kind);
-          for (var extent : row.extents()) {
+          for (var extent : version.onDisks(row)) {
             version.isRewritten |= extent.isPacked();
             version.hasFailed |=
                 (destination.lacks(extent) && !holder.forbids(map, extent, version.kind.scheme()))

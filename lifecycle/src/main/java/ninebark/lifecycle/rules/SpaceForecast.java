@@ -76,7 +76,7 @@ final class SpaceForecast {
 
   private void count(int days, LifecycleCandidate version) {
     if (version.kind() instanceof Kind.Stored stored) {
-      bytes.get(days).merge(ReencodingBatch.encodingClass(stored), stored.length(), Long::sum);
+      bytes.get(days).merge(stored.encodingClass(), stored.length(), Long::sum);
     }
   }
 

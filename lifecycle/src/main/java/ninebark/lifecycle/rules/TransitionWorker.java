@@ -45,6 +45,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.lifecycle.ClassOrder;
+import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.metadata.pack.VersionExtents;
 import ninebark.metadata.rows.RecoveryRecordFormat;
 import ninebark.storagenode.ClusterMap;
@@ -103,6 +104,8 @@ public final class TransitionWorker {
    */
   private final Set<VersionKey> inProgress = ConcurrentHashMap.newKeySet();
 
+  private volatile RemoteClasses remote = RemoteClasses.NONE;
+
   private record VersionKey(BucketId bucket, ObjectKey key, VersionId version) {}
 
   /**
@@ -130,13 +133,23 @@ public final class TransitionWorker {
     busyBytesPerSecond = Math.max(1, (long) (bytesPerSecond * (config.busySharePercent() / 100.0)));
   }
 
+  /** Leaves the data of these classes to their tiers. */
+  public void setRemoteClasses(RemoteClasses classes) {
+    remote = classes;
+  }
+
+  RemoteClasses remoteClasses() {
+    return remote;
+  }
+
   /** Returns the encodings of all classes, as text that changes with them. */
   String encoding() {
     return new TreeMap<>(kinds.get()).toString();
   }
 
   /** Starts a batch of a re-encoding. */
-  ReencodingBatch batch(Bucket bucket, Reencoding run) {
+  ReencodingBatch batch(Bucket bucket, Reencoding run) throws IOException {
+    remote.refresh();
     return new ReencodingBatch(index, stripes, kinds.get(), map.get(), this, bucket, run);
   }
 
@@ -264,6 +277,10 @@ public final class TransitionWorker {
     private final Request request;
     private final ObjectInfo info;
     private final StripeKind kind;
+
+    /** True if a remote tier will take the data. */
+    private final boolean isLeaving;
+
     private final long contentId = contentIds.getAsLong();
 
     /** Stripes written so far, which the index does not reference yet. */
@@ -274,26 +291,30 @@ public final class TransitionWorker {
       this.request = request;
       this.info = info;
       this.kind = kind;
+      isLeaving = remote.takes(request.targetClass(info), info.lock());
     }
 
     Result transition(Content content) throws IOException {
       return switch (content) {
         case Content.Inline _ -> keepData(new NewLocation.Inline());
         case Content.Striped(var extents) -> {
-          if (isStoredAsRequested(extents) || (request.isReencoding() && weakensCopies(extents))) {
+          if (mayStay(extents)
+              || (request.isReencoding() && !isLeaving && weakensCopies(extents))) {
             yield keepData(new NewLocation.Unchanged());
           }
           yield submit(
               new NewLocation.Stripes(
-                  extents.getFirst().stripe(), copy(extents, info.etag(), 0, recoveryRecord())));
+                  extents.getFirst().stripe(),
+                  copy(extents, info.etag(), 0, recoveryRecord()),
+                  isLeaving));
         }
         case Content.Parts stored -> {
           var parts = parts(stored, info.length());
           var extents = parts.stream().flatMap(part -> extents(part).stream()).toList();
           if (extents.size() > MAX_EXTENTS) {
-            yield movePartByPart(stored);
+            yield isLeaving ? keepData(new NewLocation.Unchanged()) : movePartByPart(stored);
           }
-          yield isStoredAsRequested(extents)
+          yield mayStay(extents)
               ? keepData(new NewLocation.Unchanged())
               : submit(copy(stored.contentId(), parts));
         }
@@ -354,15 +375,32 @@ public final class TransitionWorker {
      * Returns true if copies would get a weaker scheme: a re-encoding replaces their stripes too.
      */
     private boolean weakensCopies(List<Extent> extents) throws IOException {
-      var holders = new HashSet<VersionExtents.Holder>();
-      var version = new Query.VersionName(request.key(), request.target().version());
-      VersionExtents.forEach(
-          index, bucket.id(), List.of(version), (_, holder, _) -> holders.add(holder));
-      return holders.stream()
+      return holders().stream()
           .anyMatch(
               holder ->
                   extents.stream()
                       .anyMatch(extent -> holder.forbids(map.get(), extent, kind.scheme())));
+    }
+
+    private Set<VersionExtents.Holder> holders() throws IOException {
+      var holders = new HashSet<VersionExtents.Holder>();
+      var version = new Query.VersionName(request.key(), request.target().version());
+      VersionExtents.forEach(
+          index, bucket.id(), List.of(version), (_, holder, _) -> holders.add(holder));
+      return holders;
+    }
+
+    /**
+     * Returns true if the data needs no copy. Data that leaves may have any scheme, but must not
+     * take the data of copies with it.
+     */
+    private boolean mayStay(List<Extent> extents) throws IOException {
+      if (!isLeaving) {
+        return isStoredAsRequested(extents);
+      }
+      return holders().stream().noneMatch(VersionExtents.Holder::isShared)
+          && (kind.compression().isEmpty()
+              || stripes.matchCompression(extents, kind.compression()));
     }
 
     private Result keepData(NewLocation location) throws IOException {

@@ -400,7 +400,7 @@ public record IndexRecovery(
       for (var referenced : page.references()) {
         count +=
             referenced.extents().stream()
-                .filter(extent -> !readable.contains(extent.stripe()))
+                .filter(extent -> !extent.isRemote() && !readable.contains(extent.stripe()))
                 .count();
       }
       from = page.resumeFrom();

@@ -247,10 +247,13 @@ final class KeyspaceState {
     return content instanceof Content.Striped(var extents) && isBelowGcWatermark(batch, extents);
   }
 
+  /** Remote packs are never orphans: their manifest is written first, and keeps them. */
   static boolean isBelowGcWatermark(Batch batch, List<Extent> extents) {
     return !batch.isTransfer()
         && extents.stream()
-            .anyMatch(extent -> extent.stripe().createdMillis() < batch.gcWatermark());
+            .anyMatch(
+                extent ->
+                    !extent.isRemote() && extent.stripe().createdMillis() < batch.gcWatermark());
   }
 
   private Reply.PutObject putObject(Bucket bucket, Command.PutObject put) {

@@ -90,7 +90,7 @@ final class Transitions {
   private boolean isBelowGcWatermark() {
     return switch (transition.newLocation()) {
       case NewLocation.Inline(), NewLocation.Unchanged() -> false;
-      case NewLocation.Stripes(var _, var now) -> KeyspaceState.isBelowGcWatermark(batch, now);
+      case NewLocation.Stripes(var _, var now, _) -> KeyspaceState.isBelowGcWatermark(batch, now);
       case NewLocation.Parts(long _, long _, var parts) ->
           parts.stream().anyMatch(part -> KeyspaceState.isBelowGcWatermark(batch, part.extents()));
     };
@@ -143,7 +143,9 @@ final class Transitions {
     }
     GarbageQueue.reference(batch, stripes.extents());
     var now = new Content.Striped(stripes.extents());
-    if (transition.fromClass().equals(transition.toClass()) && transition.tierChange().isEmpty()) {
+    if (transition.fromClass().equals(transition.toClass())
+        && transition.tierChange().isEmpty()
+        && !stripes.unshares()) {
       // Copies that share the stripes get the new ones, too, but not those of other partitions.
       if (rows.get(Family.CONTENTS, RowKeys.contentShares(number)).isPresent()
           && !PartitionTrim.isDone(rows)) {

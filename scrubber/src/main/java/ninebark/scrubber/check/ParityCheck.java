@@ -142,7 +142,7 @@ final class ParityCheck implements Worker.Owner, AutoCloseable {
     var page = index.query(new Query.ListReferences(from.orElse(ReferencePosition.START), PAGE));
     for (var reference : page.references()) {
       for (var extent : reference.extents()) {
-        if (!extent.isPacked()) {
+        if (!extent.isPacked() && !extent.isRemote()) {
           compareIfDue(extent);
         }
       }

@@ -76,6 +76,10 @@ record ReferencedStripeCheck(
     var stripes = new TreeMap<StripeKey, List<Suspect>>();
     for (var reference : references) {
       for (var extent : reference.extents()) {
+        if (extent.isRemote()) {
+          // Its tier checks it.
+          continue;
+        }
         var stripe = new Suspect(reference.reference(), extent);
         var group = groups.get(extent.group());
         if (group == null) {

@@ -342,7 +342,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
 
     private List<Extent> old(ExtentReference.ReferencedExtents reference) {
       return reference.extents().stream()
-          .filter(extent -> !extent.isPacked() && isOld(extent))
+          .filter(extent -> !extent.isRemote() && !extent.isPacked() && isOld(extent))
           .toList();
     }
 

@@ -97,6 +97,6 @@ final class CompressedStripe implements StripeRanges {
    * sure to get one.
    */
   private SharedBuffer readCompressed(int from, int length) throws IOException {
-    return compressed.fetch(from, length, SharedBuffer.from(store.compressedPieceBuffers));
+    return compressed.fetch(from, length, SharedBuffer.from(store.compressedPieceBuffers(extent)));
   }
 }

@@ -62,14 +62,18 @@ final class EncryptedStripe implements StripeRanges {
   @Override
   public boolean fetchCached(int from, int length, MemorySegment into) {
     int start = from - offsetInBuffer(from);
-    return cached.fetch(start, end(from + length) - start, into);
+    int blockBytes = end(from + length) - start;
+    var cache = store.cacheOf(extent);
+    return cache.isPresent()
+        ? cache.get().read(extent, start, into.asSlice(0, blockBytes), cipher, key)
+        : !extent.isRemote() && cached.fetch(start, blockBytes, into);
   }
 
   @Override
   public SharedBuffer fetch(int from, int length, SharedBuffer into) throws IOException {
     int start = from - offsetInBuffer(from);
     int blockBytes = end(from + length) - start;
-    if (cached.fetch(start, blockBytes, into.segment())) {
+    if (fetchCached(from, length, into.segment())) {
       return into;
     }
     // The first range of a compressed stripe is at its end.
@@ -120,6 +124,12 @@ final class EncryptedStripe implements StripeRanges {
   }
 
   private void decrypt(SharedBuffer buffer, int start, int blockBytes) throws WrongKeyException {
+    store
+        .cacheOf(extent)
+        .ifPresent(
+            cache ->
+                cache.offer(
+                    extent, start, buffer.segment().asSlice(0, blockBytes), tags.orElseThrow()));
     cipher.decrypt(
         buffer.segment().asSlice(0, blockBytes), start / BLOCK_BYTES, tags.orElseThrow(), key);
   }

@@ -83,6 +83,9 @@ final class ExtentReader implements StripeReader {
   }
 
   private BufferPool nextPool() {
+    if (extents.get(extentIndex).isRemote()) {
+      return store.remotePieceBuffers;
+    }
     int bytes = stripe().bufferBytes(offsetInExtent, nextLength());
     return bytes <= store.smallPieceBuffers.bufferBytes()
         ? store.smallPieceBuffers

@@ -130,7 +130,8 @@ final class ExtentWriter implements StripeWriter {
 
   @Override
   public void copy(Extent stripe) throws IOException {
-    if (stripe.plainLength() > capacity(store.largeStripeBuffers)) {
+    // No buffer of uploads waits for a provider.
+    if (stripe.isRemote() || stripe.plainLength() > capacity(store.largeStripeBuffers)) {
       copy(StoredForm.of(stripe), store.storedBytes(stripe));
       return;
     }

@@ -229,7 +229,7 @@ final class PackStore implements Packs {
       return moved;
     }
 
-    private void copy(Extent member, ByteBuffer into) throws InterruptedIOException {
+    private void copy(Extent member, ByteBuffer into) throws IOException {
       int start = into.position();
       long crcBefore = crc;
       try {
@@ -244,6 +244,10 @@ final class PackStore implements Packs {
       } catch (InterruptedIOException closing) {
         throw closing;
       } catch (IOException failure) {
+        if (member.isRemote()
+            && !store.remote().packs.isOnline(member.remote().orElseThrow().tier())) {
+          throw failure;
+        }
         into.position(start);
         crc = crcBefore;
         LOG.warn("stripe {}: not packed, {}", member.stripe(), Failures.describe(failure));
@@ -280,6 +284,9 @@ final class PackStore implements Packs {
     }
 
     private StripeOwner owner(Extent member) throws IOException {
+      if (member.isRemote()) {
+        return NO_OWNER;
+      }
       if (!member.isPacked()) {
         return label(member).owner();
       }

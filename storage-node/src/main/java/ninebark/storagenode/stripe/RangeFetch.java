@@ -62,6 +62,10 @@ final class RangeFetch {
       StripeStore store, Extent extent, List<Range> ranges, ReadCheck check, SharedBuffer first)
       throws IOException {
     try {
+      if (extent.isRemote()) {
+        store.remote().fetch(extent, ranges, check, first.segment());
+        return first;
+      }
       var group = store.disks.group(extent.group());
       return new RangeFetch(store, extent, group, ranges, check).tryFetch(first);
     } catch (InterruptedException _) {

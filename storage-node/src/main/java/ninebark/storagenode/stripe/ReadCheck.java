@@ -5,7 +5,10 @@ import ninebark.storagenode.ReadAhead;
 /** The party that notices bytes that differ from the written ones. */
 sealed interface ReadCheck {
 
-  /** The disks compare checksums, for which they read the header of the shard's record. */
+  /**
+   * The disks compare checksums, for which they read the header of the shard's record. A remote
+   * extent is compared with its digest.
+   */
   record ByDisks() implements ReadCheck {}
 
   /**

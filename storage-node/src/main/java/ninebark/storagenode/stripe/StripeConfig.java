@@ -7,10 +7,11 @@ import java.time.Duration;
  *
  * @param writeMemoryBytes buffers of all uploads; further ones wait
  * @param readMemoryBytes buffers of all downloads; further ones wait. Compressed stripes take up to
- *     a quarter more
+ *     a quarter more, remote ones three eighths
  * @param internal sizes and timeouts that only tests change
  */
-public record StripeConfig(long writeMemoryBytes, long readMemoryBytes, Internal internal) {
+public record StripeConfig(
+    long writeMemoryBytes, long readMemoryBytes, CacheConfig cache, Internal internal) {
   /**
    * Sizes and timeouts that are no configuration keys.
    *
@@ -68,6 +69,10 @@ public record StripeConfig(long writeMemoryBytes, long readMemoryBytes, Internal
                   internal.stripeBytes,
                   4L * internal.pieceBytes));
     }
+  }
+
+  public StripeConfig(long writeMemoryBytes, long readMemoryBytes, Internal internal) {
+    this(writeMemoryBytes, readMemoryBytes, CacheConfig.DEFAULT, internal);
   }
 
   /** Returns the most bytes of one stripe. */

@@ -15,8 +15,8 @@ sealed interface StripeRanges permits EncryptedStripe, CompressedStripe {
   int offsetInBuffer(int from);
 
   /**
-   * Fetches a range that is in memory already, without waiting. Returns false if that is not so;
-   * the content of {@code into} is then undefined.
+   * Fetches a range that is cached, without waiting for disks or networks. Returns false if that is
+   * not so; the content of {@code into} is then undefined.
    */
   default boolean fetchCached(int from, int length, MemorySegment into) {
     return false;

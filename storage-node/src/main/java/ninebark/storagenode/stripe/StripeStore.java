@@ -33,6 +33,7 @@ import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.ReadAhead;
+import ninebark.storagenode.RemotePacks;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeId;
@@ -42,6 +43,7 @@ import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.UnreadableException;
 import ninebark.storagenode.UnwritableException;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.background.ClientTraffic;
@@ -92,7 +94,15 @@ public final class StripeStore implements Stripes, AutoCloseable {
   final DataCipher cipher;
 
   /** For compressed bytes, which are decompressed from there. */
-  final BufferPool compressedPieceBuffers;
+  private final BufferPool compressedPieceBuffers;
+
+  /**
+   * Remote extents have buffers of their own, so that a provider that hangs delays no other
+   * download.
+   */
+  final BufferPool remotePieceBuffers;
+
+  private final BufferPool remoteCompressedBuffers;
 
   final BufferPool reconstructionBuffers;
 
@@ -106,6 +116,8 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   private final Function<Scheme, Codec> codecs = Codecs.cached();
   private final PackStore packs;
+  private volatile Optional<RemoteFetch> remote = Optional.empty();
+  private volatile Optional<StripeCache> cache = Optional.empty();
   private volatile BooleanSupplier isReclaiming = () -> false;
   private final Map<BatchShape, StripeBatcher> batchers = new ConcurrentHashMap<>();
   private final InstantSource clock;
@@ -159,6 +171,9 @@ public final class StripeStore implements Stripes, AutoCloseable {
     compressedPieceBuffers =
         new BufferPool(
             arena, pieceBytes + 2L * EncryptedLength.BLOCK_BYTES, config.readMemoryBytes() / 4);
+    remotePieceBuffers = new BufferPool(arena, pieceBytes, config.readMemoryBytes() / 4);
+    remoteCompressedBuffers =
+        new BufferPool(arena, compressedPieceBuffers.bufferBytes(), config.readMemoryBytes() / 8);
     reconstructionBuffers =
         new BufferPool(arena, ShardReconstruction.BUFFER_BYTES, REPAIR_MEMORY_BYTES);
     zeros =
@@ -169,6 +184,8 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("small-piece", smallPieceBuffers);
     metrics.registerPool("piece", pieceBuffers);
     metrics.registerPool("compressed-piece", compressedPieceBuffers);
+    metrics.registerPool("remote-piece", remotePieceBuffers);
+    metrics.registerPool("remote-compressed-piece", remoteCompressedBuffers);
     metrics.registerPool("rebuild", reconstructionBuffers);
     packs = new PackStore(this, arena);
   }
@@ -178,6 +195,32 @@ public final class StripeStore implements Stripes, AutoCloseable {
    */
   public void waitForSpaceWhile(BooleanSupplier isReclaiming) {
     this.isReclaiming = isReclaiming;
+  }
+
+  /** Makes remote extents readable. */
+  public void readRemotelyFrom(RemotePacks remotePacks) {
+    remote =
+        Optional.of(
+            new RemoteFetch(
+                remotePacks,
+                Math.min(config.readMemoryBytes(), Runtime.getRuntime().maxMemory() / 8)));
+  }
+
+  /** Lets downloads use a cache, which must stay open until this store is closed. */
+  public void useCache(StripeCache newCache) {
+    cache = Optional.of(newCache);
+  }
+
+  RemoteFetch remote() throws UnreadableException {
+    return remote.orElseThrow(() -> new UnreadableException("this process reads no remote tiers"));
+  }
+
+  Optional<StripeCache> cacheOf(Extent extent) {
+    return cache.filter(present -> present.serves(extent));
+  }
+
+  BufferPool compressedPieceBuffers(Extent extent) {
+    return extent.isRemote() ? remoteCompressedBuffers : compressedPieceBuffers;
   }
 
   boolean isReclaiming() {
@@ -252,7 +295,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
   private boolean needsOtherKey(Extent extent) throws IOException {
     try {
       new EncryptedStripe(this, cipher, extent, ReadAhead.NONE)
-          .fetch(0, 1, SharedBuffer.from(compressedPieceBuffers))
+          .fetch(0, 1, SharedBuffer.from(compressedPieceBuffers(extent)))
           .release();
       return false;
     } catch (WrongKeyException _) {
@@ -266,7 +309,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     try {
       first =
           new EncryptedStripe(this, cipher, extent, ReadAhead.NONE)
-              .fetch(0, length, SharedBuffer.from(compressedPieceBuffers));
+              .fetch(0, length, SharedBuffer.from(compressedPieceBuffers(extent)));
     } catch (WrongKeyException needsClient) {
       // Only a request with the right key could compress the data.
       return false;
@@ -298,6 +341,9 @@ public final class StripeStore implements Stripes, AutoCloseable {
   }
 
   private <T> T withStored(Extent extent, Function<MemorySegment, T> reader) throws IOException {
+    if (extent.isRemote()) {
+      return reader.apply(MemorySegment.ofArray(remote().packs.readVerified(extent)));
+    }
     users.open();
     try {
       var stored = readStored(extent, SharedBuffer.from(largeStripeBuffers));
@@ -379,6 +425,9 @@ public final class StripeStore implements Stripes, AutoCloseable {
   public void erase(Collection<Extent> extents) throws IOException {
     Map<DiskId, List<ShardKey>> byDisk = new HashMap<>();
     for (var extent : extents) {
+      if (extent.isRemote()) {
+        continue;
+      }
       var group = disks.group(extent.group());
       var shape = StripeShape.of(group.scheme(), extent);
       for (int shard = 0; shard < group.scheme().n(); shard++) {

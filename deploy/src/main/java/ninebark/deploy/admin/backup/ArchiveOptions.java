@@ -31,7 +31,7 @@ public final class ArchiveOptions {
   @Option(
       names = "--from",
       paramLabel = "URL",
-      description = "Address of the backup, with /BUCKET or /BUCKET/FOLDER.")
+      description = "Address of the backup or remote tier, with /BUCKET or /BUCKET/FOLDER.")
   private Optional<URI> from = Optional.empty();
 
   @Option(
@@ -99,6 +99,7 @@ public final class ArchiveOptions {
       Map<String, String> environment,
       RestoreScope scope,
       boolean overwrites,
+      boolean takesOver,
       Consumer<String> out)
       throws IOException, InterruptedException {
     var versions = key.isPresent() ? rootKey().versions() : List.<RootKeys.Version>of();
@@ -107,7 +108,8 @@ public final class ArchiveOptions {
             access(environment),
             scope,
             versions.stream().map(each -> HexFormat.of().formatHex(each.key())).toList(),
-            overwrites);
+            overwrites,
+            takesOver);
     var _ =
         server.sendSecrets(BackupEndpoints.RESTORE, Map.of(), AdminJson.write(request), TIMEOUT);
     return JobOutput.follow(server, BackupEndpoints.RESTORE, out);

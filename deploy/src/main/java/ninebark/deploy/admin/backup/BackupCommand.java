@@ -191,12 +191,6 @@ public final class BackupCommand extends CommandGroup {
     var _ =
         admin.command(
             BackupEndpoints.CHECK, readsAll ? Map.of(BackupEndpoints.ALL, "true") : Map.of());
-    int exitCode =
-        JobOutput.follow(
-            admin, BackupEndpoints.CHECK, server.json() ? _ -> {} : line -> print(line + "\n"));
-    if (server.json()) {
-      print(admin.query(BackupEndpoints.CHECK + BackupEndpoints.PROGRESS, Map.of()));
-    }
-    return exitCode;
+    return JobOutput.print(server, BackupEndpoints.CHECK);
   }
 }

@@ -97,7 +97,7 @@ public record BackupEndpoints(Backup backup, Restores restores, String localKeyI
     }
   }
 
-  private static AdminEndpoint.Handler refusing(AdminEndpoint.Handler handler) {
+  static AdminEndpoint.Handler refusing(AdminEndpoint.Handler handler) {
     return request -> {
       try {
         return handler.handle(request);
@@ -110,7 +110,7 @@ public record BackupEndpoints(Backup backup, Restores restores, String localKeyI
     };
   }
 
-  private static AdminEndpoint progress(Job job) {
+  static AdminEndpoint progress(Job job) {
     return AdminEndpoint.get(
         AdminAction.INSPECT_OBJECTS,
         request ->

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
 import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.gateway.remote.backup.Transcript;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.units.Amounts;
@@ -37,6 +38,16 @@ final class JobOutput {
       }
       Thread.sleep(POLL_INTERVAL);
     }
+  }
+
+  /** Follows a command, as text or with one JSON document at its end. */
+  static int print(AdminOptions server, String path) throws IOException, InterruptedException {
+    var admin = server.client();
+    int exitCode = follow(admin, path, server.json() ? _ -> {} : line -> server.print(line + "\n"));
+    if (server.json()) {
+      server.print(admin.query(path + BackupEndpoints.PROGRESS, Map.of()));
+    }
+    return exitCode;
   }
 
   static int end(long problemCount, Consumer<String> out) {

@@ -65,7 +65,12 @@ public final class AdminClient {
   /** Requests a page that changes something. */
   public String command(String path, Map<String, String> parameters)
       throws IOException, InterruptedException {
-    return send("POST", path, parameters, "", TIMEOUT, false);
+    return command(path, parameters, TIMEOUT);
+  }
+
+  public String command(String path, Map<String, String> parameters, Duration timeout)
+      throws IOException, InterruptedException {
+    return send("POST", path, parameters, "", timeout, false);
   }
 
   /** Requests a page with a document in the request body. */

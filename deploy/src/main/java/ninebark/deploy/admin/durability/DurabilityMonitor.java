@@ -274,6 +274,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         config,
         claims,
         claims(now.whenFull()),
+        classes.remote().names().stream().filter(classes.remote()::isRemote).toList(),
         LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
   }
 

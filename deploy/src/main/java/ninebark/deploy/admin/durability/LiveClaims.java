@@ -234,7 +234,8 @@ final class LiveClaims {
     Map<StripeKind, Encoding> encodings = new HashMap<>();
     List<ClassClaim> claims = new ArrayList<>();
     for (var entry : new TreeMap<>(classes.byName()).entrySet()) {
-      if (entry.getValue() instanceof StorageClass.Available(var kind, var longTerm, _)) {
+      if (!classes.remote().isRemote(entry.getKey())
+          && entry.getValue() instanceof StorageClass.Available(var kind, var longTerm, _)) {
         claims.add(
             new ClassClaim(
                 entry.getKey(),

@@ -34,6 +34,7 @@ record LiveView(
     FailureStatistics measured,
     Assumptions assumed,
     List<StorageClass> classes,
+    List<String> remoteClasses,
     Map<Integer, Integer> waitingByRemainingRedundancy,
     Optional<Bucket> worstBucket) {
   /**
@@ -83,6 +84,7 @@ record LiveView(
       DurabilityConfig config,
       List<LiveClaims.ClassClaim> claims,
       List<LiveClaims.ClassClaim> whenFull,
+      List<String> remoteClasses,
       Optional<LiveClaims.WorstBucket> worst) {
     return new LiveView(
         snapshot.statistics(),
@@ -96,6 +98,7 @@ record LiveView(
         IntStream.range(0, claims.size())
             .mapToObj(i -> storageClass(snapshot, config, claims.get(i), whenFull.get(i)))
             .toList(),
+        remoteClasses,
         new TreeMap<>(snapshot.waitingByRemainingRedundancy()),
         worst.map(
             one ->
@@ -181,6 +184,8 @@ record LiveView(
         new StringBuilder(table.text())
             .append(
                 "\nN nines mean that a stripe is lost within a year with a probability of 1 in 10^N. The stripes of a placement group are lost together.\n");
+    remoteClasses.forEach(
+        name -> text.append(name + ": one copy, at the provider; no nines are claimed for it.\n"));
     alike(StorageClass::advice).stream()
         .filter(same -> same.getFirst().advice.isPresent())
         .forEach(same -> text.append("To raise it: %s.%n".formatted(same.getFirst().advice.get())));
@@ -254,7 +259,7 @@ record LiveView(
 
   private String names(List<StorageClass> some) {
     return some.size() > 1 && some.size() == classes.size()
-        ? "all"
+        ? (remoteClasses.isEmpty() ? "all" : "all local")
         : some.stream().map(StorageClass::name).collect(Collectors.joining(", "));
   }
 

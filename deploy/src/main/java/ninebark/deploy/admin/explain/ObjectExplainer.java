@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import ninebark.deploy.admin.buckets.ObjectBytes;
 import ninebark.deploy.admin.explain.ObjectView.Shard;
 import ninebark.deploy.admin.explain.ObjectView.State;
@@ -72,8 +73,8 @@ record ObjectExplainer(
     Map<DiskId, DiskLocation> locations = new HashMap<>();
     map.get().disks().forEach(disk -> locations.put(disk.disk(), disk));
     List<Stripe> stripes = new ArrayList<>();
-    int examined = Math.min(MAX_STRIPES, content.extents().size());
-    for (var extent : content.extents().subList(0, examined)) {
+    var local = content.extents().stream().filter(extent -> !extent.isRemote()).toList();
+    for (var extent : local.subList(0, Math.min(MAX_STRIPES, local.size()))) {
       var group = groups.get(extent.group().value());
       if (group == null) {
         throw new IOException(extent.group() + ": not found in the cluster map");
@@ -92,7 +93,13 @@ record ObjectExplainer(
         info.restore().map(Restore::expires),
         next.of(bucket, info.key(), info.version()),
         content.inlineBytes(),
-        content.extents().size(),
+        content.extents().stream()
+            .filter(Extent::isRemote)
+            .collect(
+                Collectors.groupingBy(
+                    extent -> extent.remote().orElseThrow().tier(),
+                    Collectors.summingLong(Extent::length))),
+        local.size(),
         ObjectView.LostWith.of(stripes),
         stripes);
   }

@@ -16,7 +16,7 @@ import ninebark.storagenode.units.Amounts;
  *
  * @param restoredFrom for an archived object with a temporary copy, when the copy is available
  * @param inlineBytes bytes that are stored in the index
- * @param stripeCount all stripes of the object
+ * @param stripeCount all stripes of the object on the disks
  * @param stripes the first stripes, which were examined
  * @param hasLocalDisks true if all disks are in the server that responds. Their nodes and AZs are
  *     then only names
@@ -34,6 +34,7 @@ record ObjectView(
     Optional<Instant> restoredUntil,
     Optional<NextAction.Planned> nextAction,
     long inlineBytes,
+    Map<String, Long> bytesByTier,
     int stripeCount,
     Optional<LostWith> lostWith,
     List<Stripe> stripes) {
@@ -106,7 +107,12 @@ record ObjectView(
             text.append(
                 "next lifecycle action: %s at %s by rule %s%n"
                     .formatted(next.action(), next.at(), next.rule())));
-    if (inlineBytes > 0 || stripeCount == 0) {
+    bytesByTier.forEach(
+        (tier, remote) ->
+            text.append(
+                "%s are in the remote tier %s: one copy, at its provider%n"
+                    .formatted(Amounts.bytes(remote), tier)));
+    if (inlineBytes > 0 || (stripeCount == 0 && bytesByTier.isEmpty())) {
       text.append(Amounts.bytes(inlineBytes) + " are stored in the index, on all its replicas\n");
     }
     lostWith.ifPresent(failures -> text.append(redundancy(failures)));

@@ -43,6 +43,7 @@ final class ClassUsage {
     this.index = index;
     this.settings = settings;
     settings.classes().keySet().forEach(name -> sums.put(name, new Sum(name)));
+    settings.available().remote().names().forEach(name -> sums.put(name, new Sum(name)));
   }
 
   static ClassesView count(Index index, AllBuckets buckets, Settings settings, StorageCosts costs)
@@ -70,14 +71,22 @@ final class ClassUsage {
           all.add(
               new ClassesView.StorageClass(
                   name,
-                  kind.map(one -> one.longTermKind().withoutCompression().toString()),
+                  kind.map(
+                      one ->
+                          costs.tiers().containsKey(sum.equivalentClass)
+                              ? "remote"
+                              : one.longTermKind().withoutCompression().toString()),
                   config.flatMap(StorageClassConfig::compression).isPresent(),
                   config.flatMap(StorageClassConfig::archive).isPresent(),
                   sum.count,
                   sum.bytes,
                   sum.onDisks.bytes(),
+                  sum.remoteBytes,
                   sum.onDisks.shards(),
-                  costs.ofStored(sum.equivalentClass, sum.onDisks.bytes()).perMonth(),
+                  costs
+                      .ofStored(sum.equivalentClass, sum.onDisks.bytes())
+                      .plus(costs.ofRemote(sum.equivalentClass, sum.remoteBytes))
+                      .perMonth(),
                   settings.available().refusal(name)));
         });
     var untiered =
@@ -106,6 +115,7 @@ final class ClassUsage {
           var sum = versions.get(version);
           for (var extent : row.extents()) {
             sum.stripedBytes += extent.length();
+            sum.remoteBytes += extent.isRemote() ? extent.storedLength() : 0;
             map.group(extent.group())
                 .ifPresent(
                     group ->
@@ -136,6 +146,7 @@ final class ClassUsage {
     long count;
     long bytes;
     long stripedBytes;
+    long remoteBytes;
     StoredSize onDisks = StoredSize.NOTHING;
 
     Sum(String equivalentClass) {

@@ -29,11 +29,16 @@ record ClassesView(
       long versions,
       long bytes,
       long diskBytes,
+      long remoteBytes,
       long shards,
       Optional<Double> costPerMonth,
       Optional<String> refusal) {
+    long storedBytes() {
+      return diskBytes + remoteBytes;
+    }
+
     StorageCosts.Cost cost() {
-      return new StorageCosts.Cost(diskBytes, costPerMonth);
+      return new StorageCosts.Cost(storedBytes(), costPerMonth);
     }
   }
 
@@ -48,20 +53,20 @@ record ClassesView(
           one.scheme.orElse("-") + (one.compression ? ", zstd" : ""),
           one.versions,
           Amounts.bytes(one.bytes),
-          one.diskBytes == 0
+          one.storedBytes() == 0
               ? "-"
               : String.format(
                   Locale.ROOT,
                   "%s (x %.2f)",
-                  Amounts.bytes(one.diskBytes),
-                  one.diskBytes / (double) one.bytes),
-          one.diskBytes == 0 ? "-" : one.cost().text(),
+                  Amounts.bytes(one.storedBytes()),
+                  one.storedBytes() / (double) one.bytes),
+          one.storedBytes() == 0 ? "-" : one.cost().text(),
           "#".repeat(bar) + ".".repeat(CHART_CHARS - bar));
     }
     return table.text()
         + "\n"
         + totals()
-        + "Disk space includes parity. The smallest objects are stored in the index and use none.\n"
+        + "Disk space includes parity, and the space at providers. The smallest objects are stored in the index and use none.\n"
         + (deletedBytesInPacks == 0
             ? ""
             : "Packs still hold %s of deleted data. Compaction frees it when disks need the space.\n"

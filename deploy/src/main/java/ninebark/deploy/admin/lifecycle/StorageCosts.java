@@ -3,8 +3,11 @@ package ninebark.deploy.admin.lifecycle;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import ninebark.gateway.remote.tier.Tier;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
@@ -13,9 +16,10 @@ import ninebark.storagenode.StripeKind;
 /**
  * Calculates the space that data takes in storage classes, and its cost per month. Pure.
  *
- * @param rates by storage class
+ * @param rates on the disks, by storage class
+ * @param tiers the rates of the classes that lie at providers
  */
-public record StorageCosts(Map<String, Rate> rates) {
+public record StorageCosts(Map<String, Rate> rates, Map<String, Rate> tiers) {
   private static final double TB = 1e12;
 
   /** The rate of a class that was removed from the configuration. */
@@ -57,8 +61,23 @@ public record StorageCosts(Map<String, Rate> rates) {
     String advice() {
       return perMonth.isPresent()
           ? ""
-          : "To see costs, name the price of each device class in the configuration: 'prices'.\n";
+          : "To see costs, name the price of each device class in the configuration: 'prices'. For a remote tier: 'tier add --price'.\n";
     }
+  }
+
+  public StorageCosts(Map<String, Rate> rates) {
+    this(rates, Map.of());
+  }
+
+  /** Returns the costs with the prices of remote tiers. */
+  public StorageCosts with(List<Tier> remote) {
+    return new StorageCosts(
+        rates,
+        remote.stream()
+            .collect(
+                Collectors.toMap(
+                    Tier::name,
+                    tier -> new Rate(tier.settings().price().map(Double::valueOf), 1))));
   }
 
   /** Returns the costs of classes on disks, from the prices of device classes. */
@@ -83,16 +102,19 @@ public record StorageCosts(Map<String, Rate> rates) {
         (double) kind.scheme().n() / kind.scheme().k());
   }
 
-  /** Returns the cost of space that a class takes. */
+  /** Returns the cost of space that a class takes on the disks. */
   Cost ofStored(String storageClass, long storedBytes) {
+    return cost(rates.getOrDefault(storageClass, UNKNOWN), storedBytes);
+  }
+
+  Cost ofRemote(String tier, long storedBytes) {
+    return cost(tiers.getOrDefault(tier, UNKNOWN), storedBytes);
+  }
+
+  private static Cost cost(Rate rate, long storedBytes) {
     return storedBytes == 0
         ? Cost.NOTHING
-        : new Cost(
-            storedBytes,
-            rates
-                .getOrDefault(storageClass, UNKNOWN)
-                .price
-                .map(price -> price * (double) storedBytes / TB));
+        : new Cost(storedBytes, rate.price.map(price -> price * (double) storedBytes / TB));
   }
 
   /** Estimates the cost of data, given by class, without the gain of compression. */
@@ -100,11 +122,13 @@ public record StorageCosts(Map<String, Rate> rates) {
     return bytes.entrySet().stream()
         .map(
             data ->
-                ofStored(
-                    data.getKey(),
-                    Math.round(
-                        data.getValue().doubleValue()
-                            * rates.getOrDefault(data.getKey(), UNKNOWN).storedPerByte)))
+                tiers.containsKey(data.getKey())
+                    ? ofRemote(data.getKey(), data.getValue())
+                    : ofStored(
+                        data.getKey(),
+                        Math.round(
+                            data.getValue().doubleValue()
+                                * rates.getOrDefault(data.getKey(), UNKNOWN).storedPerByte)))
         .reduce(Cost.NOTHING, Cost::plus);
   }
 }

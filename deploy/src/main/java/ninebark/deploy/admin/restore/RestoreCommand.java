@@ -82,8 +82,14 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--overwrite",
       description =
-          "With --from: replace the objects, settings and users that differ here. Without it, they are only named.")
+          "With --from: replace the objects, settings and users that differ here, and unreadable data. Without it, they are only named.")
   private boolean overwrite;
+
+  @Option(
+      names = "--take-over",
+      description =
+          "With --from and a remote tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so.")
+  private boolean takesOver;
 
   @Mixin private ArchiveOptions backup;
   @Mixin private GatewayOptions gateway;
@@ -107,8 +113,9 @@ public final class RestoreCommand implements Callable<Integer> {
     if (backup.isPresent()) {
       return restoreBackup();
     }
-    if (overwrite) {
-      throw invalid("--overwrite: expected --from with a backup");
+    if (overwrite || takesOver) {
+      throw invalid(
+          (overwrite ? "--overwrite" : "--take-over") + ": expected --from with a backup");
     }
     if (time.isEmpty()) {
       throw invalid("expected --at with a moment, or --from with a backup");
@@ -177,7 +184,8 @@ public final class RestoreCommand implements Callable<Integer> {
       report(loss + " Nothing was changed: add --yes to start.");
       return CommandLine.ExitCode.SOFTWARE;
     }
-    return backup.restore(gateway.localAdmin(), environment, scope, overwrite, this::report);
+    return backup.restore(
+        gateway.localAdmin(), environment, scope, overwrite, takesOver, this::report);
   }
 
   private CommandLine.ParameterException invalid(String problem) {

@@ -228,11 +228,17 @@ enum FindingText {
       "changes of {bucket photos} are not replicated to {arn:minio:replication::other-9000:photos}"
           + " since {5 min}: {connection refused}{}",
       "repair the connection or the target; all changes are replicated then"),
+  TIER_PROBLEM(
+      Level.WARNING, "the remote tier {COLD} {has no recent check}", "see 'ninebark tier list'"),
+  TIER_CHECKED(
+      Level.OK,
+      "the remote tier {COLD} keeps one copy, at its provider, and {passed its check 3 h ago}",
+      "nothing to do; 'ninebark tier list' shows what it has"),
   BACKUP_PROBLEM(
       Level.WARNING, "the backup {is 2 h behind}", "'ninebark backup status' says what helps"),
   BACKUP_CHECKED(
       Level.OK,
-      "the backup is {20 s} behind, and passed its check {3 h} ago",
+      "the backup is {20 s} behind, and {passed its check 3 h ago}",
       "nothing to do; 'ninebark backup list' shows what can be restored"),
   SITE_LACKS_VERSIONS(
       Level.WARNING,

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.status;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
+import ninebark.gateway.remote.tier.TierStatus;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.storagenode.DiskLocation;
@@ -86,13 +88,26 @@ final class Findings {
     found.add(text.with(values));
   }
 
+  private void tier(TierStatus tier) {
+    tier.problems().forEach(problem -> report(FindingText.TIER_PROBLEM, tier.name(), problem));
+    if (tier.problems().isEmpty()) {
+      report(FindingText.TIER_CHECKED, tier.name(), lastCheck(tier.checked()));
+    }
+  }
+
+  private String lastCheck(Optional<Instant> passed) {
+    return passed
+        .map(time -> "passed its check " + Amounts.span(time, snapshot.at()) + " ago")
+        .orElse("was not checked yet");
+  }
+
   private void backup(BackupStatus backup) {
     backup.problems().forEach(problem -> report(FindingText.BACKUP_PROBLEM, problem.what()));
     if (backup.problems().isEmpty()) {
       report(
           FindingText.BACKUP_CHECKED,
           Amounts.span(Duration.ofSeconds(backup.delaySeconds())),
-          Amounts.span(backup.checked().orElseThrow(), snapshot.at()));
+          lastCheck(backup.checked()));
     }
   }
 
@@ -306,6 +321,7 @@ final class Findings {
     unsent(unsent.get(false), FindingText.NOTIFICATIONS_FAIL);
     unsent(unsent.get(true), FindingText.REPLICATION_FAILS);
     trouble.backup().ifPresent(this::backup);
+    trouble.tiers().forEach(this::tier);
     trouble.sites().forEach(this::site);
     trouble.refused().stream()
         .findFirst()

@@ -29,6 +29,7 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
+import ninebark.gateway.remote.tier.TierStatus;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.metadata.ClusterClock;
@@ -123,6 +124,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<ChangeSender.Failure>> unsent,
       Supplier<List<String>> refused,
       Supplier<Optional<BackupStatus>> backup,
+      Supplier<List<TierStatus>> tiers,
       Supplier<List<SiteStatus>> sites,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
@@ -437,6 +439,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         migrating,
         sources.partitions().get(),
         sources.backup().get(),
+        sources.tiers().get(),
         sources.sites().get(),
         sources.failedCommands().newest(),
         sources.workers().statuses());

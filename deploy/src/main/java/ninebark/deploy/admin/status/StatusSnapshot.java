@@ -14,6 +14,7 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
+import ninebark.gateway.remote.tier.TierStatus;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
@@ -106,6 +107,7 @@ record StatusSnapshot(
       List<String> migrating,
       List<PartitionList.Row> partitions,
       Optional<BackupStatus> backup,
+      List<TierStatus> tiers,
       List<SiteStatus> sites,
       FailedCommandMonitor.Count failedCommands,
       SortedMap<String, Worker.Status> workers) {
@@ -125,6 +127,7 @@ record StatusSnapshot(
             List.of(),
             List.of(),
             Optional.empty(),
+            List.of(),
             List.of(),
             FailedCommandMonitor.Count.NONE,
             Collections.emptySortedMap());

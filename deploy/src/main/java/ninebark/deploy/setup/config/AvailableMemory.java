@@ -2,6 +2,7 @@ package ninebark.deploy.setup.config;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
+import ninebark.storagenode.stripe.CacheConfig;
 import ninebark.storagenode.stripe.StripeConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,10 @@ public final class AvailableMemory {
         new StripeConfig(
             reduced(stripes.writeMemoryBytes(), share),
             reduced(stripes.readMemoryBytes(), share),
+            new CacheConfig(
+                reduced(stripes.cache().memoryBytes(), share / 2),
+                stripes.cache().folder(),
+                stripes.cache().folderBytes()),
             stripes.internal()),
         reduced(configured.metadataCacheBytes(), share));
   }

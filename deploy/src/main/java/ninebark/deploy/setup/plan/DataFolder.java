@@ -24,12 +24,12 @@ import ninebark.storagenode.shard.LocalDisks;
 /**
  * The folder for everything that a process stores. One process at a time holds its lock.
  *
- * <p>Its file {@code FORMAT} has two lines of text, {@code ninebark data folder, format 5} and
+ * <p>Its file {@code FORMAT} has two lines of text, {@code ninebark data folder, format 6} and
  * {@code cluster UUID}. A folder of another format is refused before anything else is read. The
  * file {@code LOCK} is locked while a process runs; its content has no meaning.
  */
 public record DataFolder(Path root, FileChannel lock, UUID cluster) implements AutoCloseable {
-  static final String FORMAT = "ninebark data folder, format 5";
+  static final String FORMAT = "ninebark data folder, format 6";
 
   private static final String FORMAT_FILE = "FORMAT";
   static final String LOCK = "LOCK";

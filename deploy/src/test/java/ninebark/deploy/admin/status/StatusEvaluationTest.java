@@ -101,6 +101,7 @@ class StatusEvaluationTest {
         all.partitions,
         Optional.empty(),
         List.of(),
+        List.of(),
         all.failedCommands,
         all.workers);
   }

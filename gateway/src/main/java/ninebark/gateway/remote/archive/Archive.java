@@ -282,7 +282,7 @@ public final class Archive {
     if (bytes.length != range.length()) {
       throw new DamagedObjectException(name, "is truncated");
     }
-    if (range.sha256().filter(expected -> !expected.equals(Sha256.hex(bytes))).isPresent()) {
+    if (!range.sha256().equals(Sha256.hex(bytes))) {
       throw new DamagedObjectException(name, "was changed");
     }
     return bytes;

@@ -1,8 +1,11 @@
 package ninebark.gateway.remote.archive;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.metadata.AnnotationInfo;
 import ninebark.metadata.BucketId;
@@ -10,10 +13,46 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
+import ninebark.metadata.VersionState;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
 
 /** The store from which an archive is written. */
-public record ArchiveSource(UUID store, Index index, Stripes stripes, IdentityTransfer identities) {
+public record ArchiveSource(
+    UUID store,
+    Index index,
+    Stripes stripes,
+    IdentityTransfer identities,
+    Predicate<ObjectInfo> selection,
+    Optional<String> tier) {
+  /** Creates the source of an archive with all versions. */
+  public ArchiveSource(UUID store, Index index, Stripes stripes, IdentityTransfer identities) {
+    this(store, index, stripes, identities, _ -> true, Optional.empty());
+  }
+
+  /**
+   * Returns the source of a tier. It has another id, so that no backup continues in the tier's
+   * folder.
+   */
+  public ArchiveSource ofTier(String name, Predicate<ObjectInfo> objects) {
+    return new ArchiveSource(
+        UUID.nameUUIDFromBytes((store + "/" + name).getBytes(StandardCharsets.UTF_8)),
+        index,
+        stripes,
+        identities,
+        objects,
+        Optional.of(name));
+  }
+
+  /** Delete markers are always included, so that a restore shows no deleted object. */
+  boolean includes(VersionState version) {
+    return version.object().stream().allMatch(selection);
+  }
+
+  /** Returns the place of an extent that lies in this very archive. */
+  Optional<PackRange> find(Extent extent) {
+    return tier.filter(extent::isIn).map(_ -> PackRange.of(extent));
+  }
 
   List<AnnotationInfo> annotations(BucketId bucket, ObjectInfo of) throws IOException {
     if (of.annotationCount() == 0) {

@@ -9,6 +9,7 @@ import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.VersionId;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.stripe.StripeDecoder;
 
@@ -23,6 +24,14 @@ public record CatalogEntry(CatalogKey key, Item item) {
    * @param stripe empty for a short body, which the index stores
    */
   public record Member(PackRange range, Optional<StoredForm> stripe) {
+    /** Returns the extent of a stripe in the archive of a tier. */
+    public Extent in(String tier) {
+      return Extent.remote(
+          stripe.orElseThrow(),
+          range.pack(),
+          new Extent.Remote(tier, range.offset(), range.sha256()));
+    }
+
     /** Returns the object's bytes. */
     public byte[] decode(DataCipher cipher, byte[] stored) throws IOException {
       return stripe.isPresent()

@@ -172,8 +172,10 @@ final class ChangedKeys {
     long bytes = 0;
     while (stored.nextKey().filter(key::equals).isPresent()) {
       var version = stored.page.removeFirst();
-      difference += digest(stored.bucket, version);
-      bytes += version.object().map(ObjectInfo::length).orElse(0L);
+      if (source.includes(version)) {
+        difference += digest(stored.bucket, version);
+        bytes += version.object().map(ObjectInfo::length).orElse(0L);
+      }
     }
     boolean isRetired = false;
     while (archived.peek().filter(entry -> entry.key().equals(key)).isPresent()) {

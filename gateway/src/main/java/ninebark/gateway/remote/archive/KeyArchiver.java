@@ -140,7 +140,7 @@ final class KeyArchiver {
     var selector = new VersionSelector.Exactly(id);
     var found = source.index().query(new Query.ReadObject(bucket, name, selector));
     var state = VersionState.of(name, found.map(Query.StoredObject::info));
-    if (state.isEmpty()) {
+    if (state.filter(source::includes).isEmpty()) {
       return;
     }
     if (found.hit().isEmpty()) {
@@ -196,14 +196,9 @@ final class KeyArchiver {
     while (known.size() < MAX_KNOWN && archived.peek().isPresent()) {
       for (var member : archived.next().orElseThrow().item().members()) {
         var range = member.range();
-        if (range.sha256().isPresent()) {
-          known.put(
-              member
-                  .stripe()
-                  .map(form -> form.encryptionId().toString())
-                  .orElse(range.sha256().get()),
-              range);
-        }
+        known.put(
+            member.stripe().map(form -> form.encryptionId().toString()).orElse(range.sha256()),
+            range);
       }
     }
   }
@@ -231,6 +226,9 @@ final class KeyArchiver {
 
   private PackRange rangeOf(Extent extent) throws IOException {
     var range = known.get(extent.encryptionId().toString());
+    if (range == null) {
+      range = source.find(extent).orElse(null);
+    }
     if (range == null) {
       return packs.add(read(extent));
     }

@@ -7,16 +7,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.gateway.remote.archive.CatalogEntry.Item;
 import ninebark.gateway.remote.provider.Provider;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.DataCipher;
@@ -28,13 +31,14 @@ import org.slf4j.LoggerFactory;
  * Brings an archive up to date, one manifest at a time. Packs come first and the manifest last, so
  * a crash leaves only unreferenced packs.
  *
- * <p>Threads: one. Invariant: a manifest references only its new packs and those of its
- * predecessor.
+ * <p>Threads: one. Invariant: a manifest references only its new packs, those of its predecessor,
+ * and those that the index references.
  */
 public final class ManifestWriter {
   private static final Logger LOG = LoggerFactory.getLogger(ManifestWriter.class);
   private static final int BUCKETS_PAGE = 1_000;
   private static final int MAX_RUNS = 12;
+  private static final int MAX_TOUCHED = 10_000;
 
   /** An idle store writes manifests too, so that a restore shows how recent the archive is. */
   public static final Duration IDLE_INTERVAL = Duration.ofHours(1);
@@ -42,6 +46,8 @@ public final class ManifestWriter {
   private final ArchiveSource source;
   private final Provider provider;
   private final DataCipher cipher;
+
+  private final NavigableSet<CatalogKey> touched = new TreeSet<>();
 
   private Optional<Manifest> head;
 
@@ -69,6 +75,17 @@ public final class ManifestWriter {
     sentMillis = head.map(last -> last.time().toEpochMilli()).orElse(0L);
   }
 
+  /** Retires further packs. */
+  public void retireAlso(Set<StripeId> packs) {
+    if (!packs.isEmpty()) {
+      retire(Stream.concat(retired.stream(), packs.stream()).collect(Collectors.toSet()));
+    }
+  }
+
+  public Optional<Manifest> head() {
+    return head;
+  }
+
   /** Sets the retention that later manifests record. */
   public void setKeep(Duration retention) {
     keep = Optional.of(retention);
@@ -85,6 +102,16 @@ public final class ManifestWriter {
    */
   public void repair() {
     needsRepair = true;
+  }
+
+  /**
+   * Archives a key with the next manifest, although no change feed names it. Ignores it if many are
+   * waiting.
+   */
+  public void touch(BucketId bucket, ObjectKey key) {
+    if (touched.size() < MAX_TOUCHED) {
+      touched.add(new CatalogKey(bucket.value(), key.value()));
+    }
   }
 
   /** Returns true if the last manifest has left work for the next one. */
@@ -209,6 +236,7 @@ public final class ManifestWriter {
                                 "the provider does not return the manifest that it has just accepted")));
       }
 
+      touched.clear();
       needsScan = false;
       needsRepair = hasDamage;
       hasMore =
@@ -274,7 +302,8 @@ public final class ManifestWriter {
       for (var bucket : buckets) {
         long id = bucket.id().value();
         var before = head.map(last -> last.progress().get(id)).orElse(BucketProgress.NEW);
-        var keys = new TreeSet<CatalogKey>();
+        var keys =
+            new TreeSet<>(touched.subSet(new CatalogKey(id, ""), new CatalogKey(id + 1, "")));
         var after =
             changes.collect(
                 bucket.id(),

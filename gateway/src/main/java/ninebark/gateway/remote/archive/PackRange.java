@@ -1,15 +1,19 @@
 package ninebark.gateway.remote.archive;
 
-import java.util.Optional;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.StripeId;
 
-/**
- * Bytes in a pack at the provider.
- *
- * @param sha256 empty only for a member of a pack that the archive did not write; its encryption
- *     authenticates it
- */
-public record PackRange(StripeId pack, int offset, int length, Optional<String> sha256) {
+/** Bytes in a pack at the provider. */
+public record PackRange(StripeId pack, int offset, int length, String sha256) {
+  /** Returns the range of a remote extent. */
+  public static PackRange of(Extent extent) {
+    return new PackRange(
+        extent.stripe(),
+        extent.offset(),
+        extent.storedLength(),
+        extent.remote().orElseThrow().sha256());
+  }
+
   public int end() {
     return offset + length;
   }

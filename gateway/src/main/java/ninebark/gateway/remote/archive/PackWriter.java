@@ -57,7 +57,7 @@ final class PackWriter {
     if (length + bytes.length > FULL_BYTES) {
       upload();
     }
-    var range = new PackRange(pack, length, bytes.length, Optional.of(Sha256.hex(bytes)));
+    var range = new PackRange(pack, length, bytes.length, Sha256.hex(bytes));
     for (int at = 0; at < bytes.length; ) {
       int count = Math.min(chunk.remaining(), bytes.length - at);
       chunk.put(bytes, at, count);

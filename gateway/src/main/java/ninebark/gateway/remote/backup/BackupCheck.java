@@ -61,6 +61,8 @@ final class BackupCheck {
 
   private long versionCount;
   private long readBytes;
+  private Duration minimumAge = Duration.ZERO;
+  private boolean isReadOnly;
 
   BackupCheck(
       Provider provider,
@@ -92,6 +94,15 @@ final class BackupCheck {
                             && plan.requested().isBefore(now)
                             && !last.locks().keep().equals(plan.keep())))
             .orElse(true);
+  }
+
+  /** Compacts no younger pack. */
+  void setMinimumAge(Duration age) {
+    minimumAge = age;
+  }
+
+  void setReadOnly(boolean prunesNothing) {
+    isReadOnly = prunesNothing;
   }
 
   void run(boolean readsAll) throws IOException {
@@ -142,7 +153,8 @@ final class BackupCheck {
     }
     // The retention may have been raised during this check.
     boolean mayPrune =
-        kept.isIntact()
+        !isReadOnly
+            && kept.isIntact()
             && withheld.isEmpty()
             && isKeySaved
             && state.keep().stream().allMatch(keep -> keep.time().equals(plan.keep()));
@@ -242,7 +254,8 @@ final class BackupCheck {
       }
     }
     if (item.members().stream().anyMatch(member -> damaged.contains(member.range().pack()))) {
-      transcript.problem(name + ": needs a damaged pack, and will be backed up again");
+      transcript.problem(
+          name + ": needs a damaged pack; it is uploaded again if this store can read it");
     } else if (item instanceof Item.Version(var info, var members)
         && !members.isEmpty()
         && ObjectEncryption.attributes(info.headers()).isEmpty()) {
@@ -283,6 +296,7 @@ final class BackupCheck {
         liveBytes.keySet().stream()
             .filter(
                 pack -> packs.containsKey(pack) && pack.created().isBefore(now.minus(plan.keep())))
+            .filter(pack -> pack.created().isBefore(now.minus(minimumAge)))
             .filter(
                 pack ->
                     2 * liveBytes.get(pack) < Math.max(SMALL_PACK_BYTES, packs.get(pack).length()));
@@ -304,6 +318,8 @@ final class BackupCheck {
 
   private void prune(Map<Instant, Provider.Listed> manifests, Map<StripeId, Provider.Listed> packs)
       throws IOException {
+    // The index points into the packs of a tier.
+    PartialBackup.referenced(state.index(), packs.keySet()).forEach(packs::remove);
     int deleted = 0;
     for (var each : manifests.entrySet()) {
       deleted += delete(each.getKey(), each.getValue()) ? 1 : 0;

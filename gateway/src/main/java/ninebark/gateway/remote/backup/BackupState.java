@@ -22,7 +22,7 @@ import ninebark.storagenode.record.RecordCodec;
  * The state of the backup in the index, so that each gateway can show and continue it. Threads:
  * safe.
  */
-record BackupState(Index index, DataCipher cipher) {
+record BackupState(Index index, DataCipher cipher, String rowPrefix) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
   private static final Row<Written> WRITTEN = Row.of("backup/written", Written.class);
   private static final Row<Checked> CHECKED = Row.of("backup/checked", Checked.class);
@@ -87,6 +87,10 @@ record BackupState(Index index, DataCipher cipher) {
       long versionCount,
       long storedBytes) {}
 
+  BackupState(Index index, DataCipher cipher) {
+    this(index, cipher, "");
+  }
+
   Optional<BackupPlan> plan() throws IOException {
     return read(PLAN);
   }
@@ -145,7 +149,7 @@ record BackupState(Index index, DataCipher cipher) {
   }
 
   private <T> Optional<T> read(Row<T> row) throws IOException {
-    var found = index.query(new Query.ListReports(row.name));
+    var found = index.query(new Query.ListReports(rowPrefix + row.name));
     return found.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -154,6 +158,6 @@ record BackupState(Index index, DataCipher cipher) {
 
   private <T> void write(Row<T> row, T value) throws IOException {
     var text = Base64.getEncoder().encodeToString(row.format.seal(cipher, value));
-    var _ = index.submit(new Command.SaveReport(new Report(row.name, text)));
+    var _ = index.submit(new Command.SaveReport(new Report(rowPrefix + row.name, text)));
   }
 }

@@ -44,7 +44,9 @@ final class BackupWriter {
       }
       var manifests = writer.orElseThrow();
       applyCheck(manifests, state.checked(plan));
-      manifests.setKeep(plan.keep());
+      if (source.tier().isEmpty()) {
+        manifests.setKeep(plan.keep());
+      }
       var manifest =
           manifests.write(
               now, plan.keep().dividedBy(FULL_RUNS_PER_RETENTION), plan.lockedUntil(now));
@@ -65,6 +67,11 @@ final class BackupWriter {
       }
       throw failure;
     }
+  }
+
+  /** Returns the writer of the last round. */
+  ManifestWriter manifests() {
+    return writer.orElseThrow();
   }
 
   private void open(BackupState.Written before) throws IOException {

@@ -16,14 +16,12 @@ public final class Job implements AutoCloseable {
   private Optional<Transcript> newest = Optional.empty();
   private String arguments = "";
 
-  interface Work {
+  public interface Work {
     void run(Transcript transcript) throws IOException, InterruptedException;
   }
 
-  Job() {}
-
   /** Starts the work, unless it is running with the same arguments. */
-  synchronized void start(String newArguments, Work work) throws IOException {
+  public synchronized void start(String newArguments, Work work) throws IOException {
     if (page(Integer.MAX_VALUE).filter(page -> !page.isFinished()).isPresent()) {
       if (arguments.equals(newArguments)) {
         return;

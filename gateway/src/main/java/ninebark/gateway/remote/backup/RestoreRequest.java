@@ -10,9 +10,19 @@ import ninebark.gateway.remote.provider.ProviderAccess;
  * @param rootKey the versions of the saved root key in hexadecimal; empty to use this store's key
  * @param overwrites true to replace objects without a version id, settings and identities that
  *     differ
+ * @param takesOver true if the archive is a remote tier whose data stays at its provider
  */
 public record RestoreRequest(
-    ProviderAccess from, RestoreScope scope, List<String> rootKey, boolean overwrites) {
+    ProviderAccess from,
+    RestoreScope scope,
+    List<String> rootKey,
+    boolean overwrites,
+    boolean takesOver) {
+  public RestoreRequest(
+      ProviderAccess from, RestoreScope scope, List<String> rootKey, boolean overwrites) {
+    this(from, scope, rootKey, overwrites, false);
+  }
+
   /** Omits the secrets. */
   @Override
   public String toString() {
@@ -21,6 +31,6 @@ public record RestoreRequest(
             scope.bucket().map(name -> name + "/" + scope.prefix()).orElse("everything"),
             from,
             scope.moment().map(Instant::toString).orElse("its newest moment"),
-            overwrites ? " with --overwrite" : "");
+            (overwrites ? " with --overwrite" : "") + (takesOver ? " with --take-over" : ""));
   }
 }

@@ -1,7 +1,10 @@
 package ninebark.gateway.remote.backup;
 
+import java.io.IOException;
 import java.util.function.LongSupplier;
 import ninebark.gateway.access.identities.IdentityTransfer;
+import ninebark.gateway.remote.provider.Provider;
+import ninebark.gateway.remote.provider.ProviderAccess;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.Index;
 import ninebark.storagenode.DataCipher;
@@ -19,4 +22,11 @@ public record RestoreTarget(
     StorageClasses classes,
     IdentityTransfer identities,
     LongSupplier contentIds,
-    boolean canExtendRootKey) {}
+    boolean canExtendRootKey,
+    TakeOver tiers) {
+  /** Makes the archive of a remote tier a paused tier of this store. */
+  public interface TakeOver {
+    /** Returns the name of the tier. */
+    String takeOver(ProviderAccess access, Provider provider) throws IOException;
+  }
+}

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -53,6 +54,10 @@ final class StoreRestore {
     var buckets = scope.select(settings);
     var identities = target.identities().withPostponedDeletions(archive.identities(settings));
     adoptRootKey();
+    var tier =
+        request.takesOver()
+            ? Optional.of(target.tiers().takeOver(request.from(), archive.provider()))
+            : Optional.<String>empty();
     if (scope.bucket().isEmpty()) {
       restoreIdentities(identities);
       var state = new BackupState(target.index(), target.cipher());
@@ -61,7 +66,8 @@ final class StoreRestore {
       }
     }
     var catalog = new Catalog(archive, manifest.runs(), transcript::problem);
-    var versions = new VersionRestore(target, archive, catalog, request.overwrites(), transcript);
+    var versions =
+        new VersionRestore(target, archive, catalog, request.overwrites(), tier, transcript);
     for (var saved : buckets) {
       var bucket = new BucketRestore(target, archive, saved, transcript);
       catalog.select(saved.bucket().id(), scope.prefix());
@@ -83,6 +89,11 @@ final class StoreRestore {
       }
     }
     transcript.note(versions.summary());
+    tier.ifPresent(
+        name ->
+            transcript.note(
+                "Their data stays in the tier %s, which is paused. When this store has all that you need: ninebark tier resume %s"
+                    .formatted(name, name)));
   }
 
   private void adoptRootKey() throws IOException {

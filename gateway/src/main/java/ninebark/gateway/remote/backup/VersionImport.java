@@ -29,6 +29,7 @@ import ninebark.metadata.Upload;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.rows.RecoveryRecordFormat;
+import ninebark.storagenode.Extent;
 import ninebark.storagenode.RecoveryRecord;
 import ninebark.storagenode.StripeOwner;
 
@@ -38,7 +39,8 @@ record VersionImport(
     Bucket bucket,
     ObjectInfo info,
     String storageClass,
-    ImportedVersion identity) {
+    ImportedVersion identity,
+    Optional<String> tier) {
   private static final Content NOT_STORED_YET = new Content.Inline(new byte[0]);
 
   /** Returns verified stored bytes. */
@@ -179,9 +181,11 @@ record VersionImport(
   }
 
   /** Adds the annotations that the version lacks. */
-  void annotate(Catalog catalog, Bytes bytes, boolean overwrites) throws IOException {
+  void annotate(Catalog catalog, Bytes bytes, boolean overwrites, DataRepair repair)
+      throws IOException {
     for (int count = 0; count < info.annotationCount(); count++) {
       var annotation = catalog.nextAnnotation(info);
+      repair.offer(annotation.members());
       var saved = annotation.info();
       var here =
           target
@@ -273,6 +277,12 @@ record VersionImport(
     return "this store refuses it: " + reply.getClass().getSimpleName();
   }
 
+  /** Stores one stripe of a version that exists. */
+  List<Extent> store(Member stripe, Bytes bytes) throws IOException {
+    return ((Content.Striped) store(List.of(stripe), bytes, newOwner(), () -> RecoveryRecord.NONE))
+        .extents();
+  }
+
   private StripeOwner newOwner() {
     return new StripeOwner(
         bucket.id().value(), info.key().value(), target.contentIds().getAsLong(), 0);
@@ -283,6 +293,12 @@ record VersionImport(
       throws IOException {
     if (members.getFirst().stripe().isEmpty()) {
       return new Content.Inline(bytes.of(members.getFirst()));
+    }
+    if (tier.isPresent()) {
+      for (var member : members) {
+        var _ = bytes.of(member);
+      }
+      return new Content.Striped(members.stream().map(member -> member.in(tier.get())).toList());
     }
     try (var writer = target.stripes().write(owner, target.classes().kind(storageClass))) {
       for (var member : members) {

@@ -4,15 +4,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.client.ParallelKeys;
 import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Catalog;
 import ninebark.gateway.remote.archive.CatalogEntry;
 import ninebark.gateway.remote.archive.CatalogEntry.Item;
 import ninebark.gateway.remote.archive.CatalogEntry.Member;
 import ninebark.gateway.remote.provider.DamagedObjectException;
+import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.metadata.Bucket;
@@ -26,6 +29,7 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
@@ -45,7 +49,12 @@ final class VersionRestore {
   private final Archive archive;
   private final Catalog catalog;
   private final boolean overwrites;
+
+  /** The tier that this archive is, if its stripes stay there. */
+  private final Optional<String> tier;
+
   private final Transcript transcript;
+  private final Map<StripeId, Provider.Listed> packs;
   private final List<Fetched> batch = new ArrayList<>();
   private final Set<String> kmsKeys = new HashSet<>();
   private final Set<String> missingClasses = new HashSet<>();
@@ -64,7 +73,11 @@ final class VersionRestore {
       Archive archive,
       Catalog catalog,
       boolean overwrites,
-      Transcript transcript) {
+      Optional<String> tier,
+      Transcript transcript)
+      throws IOException {
+    this.tier = tier;
+    packs = tier.isPresent() ? archive.packs(_ -> true) : Map.of();
     this.target = target;
     this.archive = archive;
     this.catalog = catalog;
@@ -79,7 +92,10 @@ final class VersionRestore {
 
   String summary() {
     return "%d of %d versions are in this store: %d restored, %d here already."
-        .formatted(restoredCount + presentCount, totalCount, restoredCount, presentCount);
+            .formatted(restoredCount + presentCount, totalCount, restoredCount, presentCount)
+        + (presentCount > 0 && !overwrites
+            ? " Their data here was not read; --overwrite also replaces unreadable data."
+            : "");
   }
 
   /** Counts the selected versions as not restored. */
@@ -204,8 +220,14 @@ final class VersionRestore {
     var info = saved.info();
     var version =
         new VersionImport(
-            target, bucket, info, storageClass(info), identity(bucket, VersionState.of(info)));
-    VersionImport.Bytes bytes = member -> read(info, member);
+            target,
+            bucket,
+            info,
+            storageClass(info),
+            identity(bucket, VersionState.of(info)),
+            tier);
+    VersionImport.Bytes bytes = this::read;
+    var repair = new DataRepair(version, bytes);
     ObjectEncryption.kmsKey(info.headers()).ifPresent(kmsKeys::add);
     var same =
         here.flatMap(VersionState::object)
@@ -214,12 +236,22 @@ final class VersionRestore {
                     found.lastModified().equals(info.lastModified())
                         && found.etag().equals(info.etag()));
     if (same.isPresent()) {
-      for (int part = 0; part < info.partCount(); part++) {
-        var _ = catalog.nextPart(info);
+
+      if (overwrites) {
+        repair.findUnreadable();
       }
+      repair.offer(saved.members());
+      for (int part = 0; part < info.partCount(); part++) {
+        repair.offer(catalog.nextPart(info).members());
+      }
+
       version.update(same.get(), overwrites);
-      version.annotate(catalog, bytes, overwrites);
-      presentCount++;
+      version.annotate(catalog, bytes, overwrites, repair);
+      if (repair.finish()) {
+        restoredCount++;
+      } else {
+        presentCount++;
+      }
     } else if (here.isPresent() && !overwrites) {
       throw new VersionImport.RefusedException("another object has its name; see --overwrite");
     } else if (here.isEmpty() && saved.members().size() == 1 && info.annotationCount() == 0) {
@@ -240,21 +272,24 @@ final class VersionRestore {
       Class<? extends Reply> accepted =
           hasParts ? Reply.CompleteUpload.Completed.class : Reply.PutObject.Stored.class;
       var _ = version.submit(commit, accepted);
-      version.annotate(catalog, bytes, overwrites);
+      version.annotate(catalog, bytes, overwrites, repair);
       restoredCount++;
     }
   }
 
   /**
-   * Without a digest, decryption verifies the bytes: now, or at each read if that needs another
-   * key.
+   * Returns the stored bytes; none of a stripe that stays in its tier, whose pack only has to
+   * exist.
    */
-  private byte[] read(ObjectInfo of, Member member) throws IOException {
-    var stored = archive.read(member.range());
-    if (member.range().sha256().isEmpty() && ObjectEncryption.attributes(of.headers()).isEmpty()) {
-      var _ = member.decode(archive.cipher(), stored);
+  private byte[] read(Member member) throws IOException {
+    var range = member.range();
+    if (tier.isEmpty() || member.stripe().isEmpty()) {
+      return archive.read(range);
     }
-    return stored;
+    if (!packs.containsKey(range.pack()) || packs.get(range.pack()).length() < range.end()) {
+      throw new DamagedObjectException(ArchiveFormat.name(range.pack()), "is missing or truncated");
+    }
+    return new byte[0];
   }
 
   private String storageClass(ObjectInfo info) {

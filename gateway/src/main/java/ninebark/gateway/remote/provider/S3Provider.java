@@ -41,7 +41,7 @@ public final class S3Provider implements Provider {
   /** Enough for a full pack at 1 Mbit/s. */
   private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Keeps a listing within a quarter of the heap. */
   private static final long MAX_LISTED = Runtime.getRuntime().maxMemory() / 1024;
@@ -62,6 +62,10 @@ public final class S3Provider implements Provider {
   /** Statuses of providers that lack a feature or a setting, or do not show it to this key. */
   private static final Set<Integer> NO_SETTING = Set.of(400, 403, 404, 405, 501);
 
+  /** Cheap classes charge smaller objects as if they had this size. */
+  private static final int MIN_CHARGED_BYTES = 128 << 10;
+
+  private final Optional<String> storageClass;
   private final StoreAddress address;
   private final S3Client client;
   private final S3Client writing;
@@ -74,12 +78,22 @@ public final class S3Provider implements Provider {
   }
 
   public S3Provider(ProviderAccess access) throws IOException {
+    this(access, TIMEOUT, Optional.empty());
+  }
+
+  /**
+   * @param timeout of one attempt to read
+   * @param storageClass for large objects; empty for the provider's default
+   */
+  public S3Provider(ProviderAccess access, Duration timeout, Optional<String> storageClass)
+      throws IOException {
+    this.storageClass = storageClass;
     address = StoreAddress.parse("address", URI.create(access.url()));
     if (!address.hasBucket()) {
       throw new IOException(access + ": found no bucket, expected https://HOST/BUCKET[/FOLDER]");
     }
     var key = new ClientKey(access.accessKeyId(), access.secret(), Optional.empty());
-    client = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, TIMEOUT);
+    client = new S3Client(address.endpoint(), key, Optional.empty(), ATTEMPTS, timeout);
     writing = client.withTimeout(WRITE_TIMEOUT);
   }
 
@@ -148,6 +162,9 @@ public final class S3Provider implements Provider {
             headers
                 .add("x-amz-object-lock-mode", "COMPLIANCE")
                 .add("x-amz-object-lock-retain-until-date", text(until)));
+    storageClass
+        .filter(_ -> length >= MIN_CHARGED_BYTES)
+        .ifPresent(chosen -> headers.add("x-amz-storage-class", chosen));
     var plain = headers.build();
     var conditional = plain.and(Headers.builder().add("if-none-match", "*").build());
     try {

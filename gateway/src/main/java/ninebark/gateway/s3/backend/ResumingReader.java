@@ -2,7 +2,9 @@ package ninebark.gateway.s3.backend;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Content;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.VersionSelector;
@@ -19,11 +21,12 @@ public final class ResumingReader implements StripeReader {
   private final BucketId bucket;
   private final ObjectInfo version;
   private final long end;
+  private final Content first;
   private StripeReader reader;
   private long offset;
 
-  /** The offset at which {@link #reader} was opened. */
-  private long opened;
+  /** The offset at which the version was last looked up again. */
+  private OptionalLong resumed = OptionalLong.empty();
 
   public ResumingReader(
       Backend backend, BucketId bucket, Query.StoredObject object, long offset, long length)
@@ -32,8 +35,8 @@ public final class ResumingReader implements StripeReader {
     this.bucket = bucket;
     this.offset = offset;
     version = object.info();
+    first = object.content();
     end = offset + length;
-    opened = offset;
     reader = ContentReader.open(backend, object.content(), offset, length);
   }
 
@@ -46,7 +49,7 @@ public final class ResumingReader implements StripeReader {
       }
       return piece;
     } catch (UnreadableException failure) {
-      if (offset == opened) {
+      if (resumed.equals(OptionalLong.of(offset))) {
         throw failure;
       }
       var now =
@@ -59,10 +62,13 @@ public final class ResumingReader implements StripeReader {
                   found ->
                       found.info().etag().equals(version.etag())
                           && found.info().lastModified().equals(version.lastModified()))
+              .filter(
+                  found ->
+                      found.content() instanceof Content.Parts || !found.content().equals(first))
               .orElseThrow(() -> failure);
       var previous = reader;
       reader = ContentReader.open(backend, now.content(), offset, end - offset);
-      opened = offset;
+      resumed = OptionalLong.of(offset);
       previous.close();
       return next();
     }

@@ -1,5 +1,6 @@
 package ninebark.gateway.s3.backend;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -13,10 +14,11 @@ import ninebark.gateway.http.message.Headers;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
 import ninebark.metadata.ObjectInfo;
+import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.storagenode.StripeKind;
 
-/** All storage classes by name. */
-public record StorageClasses(Map<String, StorageClass> byName) {
+/** All storage classes: those of the configuration, and those that remote tiers add. */
+public record StorageClasses(Map<String, StorageClass> configured, RemoteClasses remote) {
   /** The class of objects that are stored without naming one. */
   public static final String STANDARD = "STANDARD";
 
@@ -51,12 +53,32 @@ public record StorageClasses(Map<String, StorageClass> byName) {
   public record Archive(Optional<Duration> expedited, Duration standard, Duration bulk) {}
 
   public StorageClasses {
-    byName = Collections.unmodifiableMap(new LinkedHashMap<>(byName));
-    if (!(byName.get(STANDARD) instanceof StorageClass.Available(var _, var _, var archive))
+    configured = Collections.unmodifiableMap(new LinkedHashMap<>(configured));
+    if (!(configured.get(STANDARD) instanceof StorageClass.Available(var _, var _, var archive))
         || archive.isPresent()) {
       throw new IllegalArgumentException(
           "storage class " + STANDARD + ": found none that is readable immediately, expected one");
     }
+  }
+
+  public StorageClasses(Map<String, StorageClass> configured) {
+    this(configured, RemoteClasses.NONE);
+  }
+
+  /**
+   * Returns the classes of this moment. A tier's new class is stored like STANDARD until its data
+   * leaves.
+   */
+  public Map<String, StorageClass> byName() {
+    var names = remote.names();
+    if (names.isEmpty()) {
+      return configured;
+    }
+    var all = new LinkedHashMap<>(configured);
+    names.stream()
+        .filter(name -> !(configured.get(name) instanceof StorageClass.Available))
+        .forEach(name -> all.put(name, configured.get(STANDARD)));
+    return all;
   }
 
   /** Returns classes whose objects are all readable immediately. */
@@ -70,18 +92,19 @@ public record StorageClasses(Map<String, StorageClass> byName) {
   /** Returns how the available classes store data that is older than a day. */
   public Map<String, StripeKind> longTermKinds() {
     var kinds = new HashMap<String, StripeKind>();
-    byName.forEach(
-        (name, one) -> {
-          if (one instanceof StorageClass.Available) {
-            kinds.put(name, one.longTermKind());
-          }
-        });
+    byName()
+        .forEach(
+            (name, one) -> {
+              if (one instanceof StorageClass.Available) {
+                kinds.put(name, one.longTermKind());
+              }
+            });
     return kinds;
   }
 
   /** Returns the reason why a class accepts no uploads; empty if it does. */
   public Optional<String> refusal(String name) {
-    return byName.get(name) instanceof StorageClass.Unavailable(var _, var reason)
+    return byName().get(name) instanceof StorageClass.Unavailable(var _, var reason)
         ? Optional.of(reason)
         : Optional.empty();
   }
@@ -90,8 +113,20 @@ public record StorageClasses(Map<String, StorageClass> byName) {
     return validated(headers.first("x-amz-storage-class").orElse(STANDARD));
   }
 
+  /** Returns the classes, with the named class also if another gateway has only just added it. */
+  public Map<String, StorageClass> including(String name) {
+    if (!byName().containsKey(name)) {
+      try {
+        remote.refresh();
+      } catch (IOException _) {
+        throw S3Error.SERVICE_UNAVAILABLE.exception();
+      }
+    }
+    return byName();
+  }
+
   private String validated(String name) {
-    return switch (byName.get(name)) {
+    return switch (including(name).get(name)) {
       case null -> throw S3Error.INVALID_STORAGE_CLASS.with("StorageClassRequested", name);
       case StorageClass.Unavailable(var _, var reason) ->
           throw S3Error.INVALID_STORAGE_CLASS
@@ -103,7 +138,7 @@ public record StorageClasses(Map<String, StorageClass> byName) {
 
   /** Returns the restore times of a class; empty if its objects are readable immediately. */
   public Optional<Archive> archive(String name) {
-    return byName.get(name) instanceof StorageClass.Available(var _, var _, var archive)
+    return byName().get(name) instanceof StorageClass.Available(var _, var _, var archive)
         ? archive
         : Optional.empty();
   }
@@ -139,15 +174,18 @@ public record StorageClasses(Map<String, StorageClass> byName) {
 
   /** Returns true if the version's data can be shared by an object of class {@code second}. */
   public boolean canShareData(ObjectInfo version, String second) {
-    var first = tier(version).map(AccessTier::equivalentClass).orElse(version.storageClass());
-    return byName.get(first) instanceof StorageClass.Available(var _, var longTerm, var _)
-        && byName.get(second) instanceof StorageClass.Available(var _, var other, var _)
+    var first = version.encodingClass();
+    if (!first.equals(second) && (remote.isRemote(first) || remote.isRemote(second))) {
+      return false;
+    }
+    return byName().get(first) instanceof StorageClass.Available(var _, var longTerm, var _)
+        && byName().get(second) instanceof StorageClass.Available(var _, var other, var _)
         && longTerm.equals(other);
   }
 
   /** Returns how uploads are written. */
   public StripeKind kind(String name) {
-    if (byName.get(name) instanceof StorageClass.Available(var kind, var _, var _)) {
+    if (including(name).get(name) instanceof StorageClass.Available(var kind, var _, var _)) {
       return kind;
     }
     throw new IllegalStateException("storage class " + name + ": not available any more");

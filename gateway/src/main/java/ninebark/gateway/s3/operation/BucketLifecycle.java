@@ -55,7 +55,7 @@ record BucketLifecycle(Backend backend) {
 
   private void requireClass(String name) {
     var classes = backend.storageClasses();
-    if (!(classes.byName().get(name) instanceof StorageClasses.StorageClass.Available)) {
+    if (!(classes.including(name).get(name) instanceof StorageClasses.StorageClass.Available)) {
       throw S3Error.INVALID_STORAGE_CLASS.because(
           LifecycleDocument.unavailable(name)
               + classes.refusal(name).map(reason -> " " + reason).orElse(""));

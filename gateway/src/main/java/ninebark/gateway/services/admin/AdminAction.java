@@ -32,7 +32,7 @@ public enum AdminAction {
   /** Rotates the root key. */
   MANAGE_KEYS("ManageKeys"),
 
-  /** Adds, drains, replaces and removes disks and nodes, and finishes upgrades. */
+  /** Adds, drains, replaces and removes disks, nodes and remote tiers, and finishes upgrades. */
   MANAGE_DISKS("ManageDisks"),
 
   /** Starts and stops scrubbing, rebalancing and re-encoding. */

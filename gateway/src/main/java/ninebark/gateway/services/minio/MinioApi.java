@@ -65,7 +65,6 @@ public final class MinioApi {
           Map.entry("set-config", "edit the configuration file; 'ninebark config' checks it"),
           Map.entry("pools", "ninebark disk drain"),
           Map.entry("rebalance", "ninebark rebalance"),
-          Map.entry("tier", "ninebark classes"),
           Map.entry("idp", "aws iam create-open-id-connect-provider"),
           Map.entry("metrics", "the address /metrics of the admin listener"));
 
@@ -74,6 +73,9 @@ public final class MinioApi {
   private final Map<String, Endpoint> endpoints;
 
   private volatile Optional<StoreReport> report = Optional.empty();
+  private volatile Optional<TierAdmin> tiers = Optional.empty();
+  private final TierEndpoints tierEndpoints =
+      new TierEndpoints(() -> tiers.orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception));
 
   public MinioApi(
       Identities identities,
@@ -88,6 +90,7 @@ public final class MinioApi {
     new AccessKeyEndpoints(secrets).addTo(all);
     new ArchiveEndpoints(secrets).addTo(all);
     PolicyEndpoints.addTo(all);
+    tierEndpoints.addTo(all);
     new ReplicationEndpoints(index, targets, settings).addTo(all);
     new StoreEndpoints(index, () -> report.orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception))
         .addTo(all);
@@ -97,6 +100,10 @@ public final class MinioApi {
   /** Sets the source of the store's state. Without it, the health addresses report "not ready". */
   public void setReport(StoreReport source) {
     report = Optional.of(source);
+  }
+
+  public void setTiers(TierAdmin admin) {
+    tiers = Optional.of(admin);
   }
 
   /**
@@ -151,10 +158,11 @@ public final class MinioApi {
     var _ = identities.refresh();
     var caller = request.principal(verifier, "s3");
     var name = path.startsWith(ADMIN + VERSION) ? path.substring((ADMIN + VERSION).length()) : "";
-    var endpoint = endpoints.get(request.method() + " " + name);
-    if (endpoint == null) {
-      throw notSupported(name.isEmpty() ? path : name);
-    }
+    var route = request.method() + " " + name;
+    var endpoint =
+        Optional.ofNullable(endpoints.get(route))
+            .or(() -> tierEndpoints.find(route))
+            .orElseThrow(() -> notSupported(name.isEmpty() ? path : name));
     var secretKey =
         identities
             .find(caller.accessKeyId(), request.headers().first("x-amz-security-token"))

@@ -195,8 +195,9 @@ function Placement({bucket, name, versionId}) {
     <p>${object.nextAction
       ? html`Next <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle action</a>: <strong>${object.nextAction.action}</strong> at ${time(object.nextAction.at)}, by the rule ${object.nextAction.rule}.`
       : html`No <a href=${link('buckets', [bucket], {tab: 'lifecycle'})}>lifecycle rule</a> will change it.`}</p>
+    ${Object.entries(object.bytesByTier).map(([tier, size]) => html`<p>${bytes(size)} are in the remote tier ${tier}: one copy, at its provider.</p>`)}
     ${object.stripeCount === 0
-      ? html`<p>The object is small: its ${bytes(object.inlineBytes)} are stored in the index, on all its replicas.</p>`
+      ? Object.keys(object.bytesByTier).length === 0 && html`<p>The object is small: its ${bytes(object.inlineBytes)} are stored in the index, on all its replicas.</p>`
       : html`<${Redundancy} object=${object} /><${Shards} stripe=${object.stripes[0]} stripes=${object.stripeCount} isLocal=${object.hasLocalDisks} />`}
     <${Source} command=${`explain object 's3://${bucket}/${name}'`} />`}<//>
   </section>`;

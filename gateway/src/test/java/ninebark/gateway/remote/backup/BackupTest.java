@@ -100,7 +100,10 @@ class BackupTest {
         StorageClasses.of(Map.of("STANDARD", Scheme.rs(2, 1))),
         new IdentityTransfer(identities, secrets),
         () -> 1,
-        true);
+        true,
+        (_, _) -> {
+          throw new IOException("this store has no tiers");
+        });
   }
 
   private ArchiveSource source() {

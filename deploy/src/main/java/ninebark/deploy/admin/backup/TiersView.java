@@ -1,0 +1,64 @@
+package ninebark.deploy.admin.backup;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import ninebark.deploy.setup.text.Table;
+import ninebark.gateway.remote.tier.Tier;
+import ninebark.gateway.remote.tier.TierStatus;
+import ninebark.gateway.services.minio.TierAdmin;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The remote tiers, as {@code GET /tiers} returns them.
+ *
+ * @param usage by tier; empty in the response to a command
+ */
+record TiersView(List<TierStatus> tiers, Map<String, TierAdmin.Usage> usage) {
+  boolean isOk() {
+    return tiers.stream().allMatch(tier -> tier.problems().isEmpty());
+  }
+
+  boolean has(String name) {
+    return tiers.stream().anyMatch(tier -> tier.name().equals(name));
+  }
+
+  String text() {
+    if (tiers.isEmpty()) {
+      return "This store has no remote tiers; see 'ninebark tier add --help'.\n";
+    }
+    var table =
+        new Table(
+            "tier",
+            "state",
+            "versions",
+            "at the provider",
+            "on the disks",
+            "last check",
+            "address");
+    var notes = new StringBuilder();
+    for (var tier : tiers) {
+      var used = usage.getOrDefault(tier.name(), TierAdmin.Usage.NONE);
+      var state =
+          tier.stage() == Tier.Stage.DRAINING && used.remoteBytes() == 0
+              ? "drained"
+              : tier.stage().name().toLowerCase(Locale.ROOT);
+      table.row(
+          tier.name(),
+          tier.problems().isEmpty() ? state : "SEE BELOW",
+          used.versionCount(),
+          Amounts.bytes(used.remoteBytes()),
+          Amounts.bytes(used.waitingBytes()),
+          tier.checked().map(time -> Amounts.span(time, Instant.now()) + " ago").orElse("-"),
+          tier.url());
+      tier.problems().forEach(problem -> notes.append(tier.name() + " " + problem + "\n"));
+      if (!tier.takesLocked()) {
+        notes.append(
+            tier.name()
+                + " takes no locked versions until 'ninebark tier add' is repeated on the server's machine.\n");
+      }
+    }
+    return table.text() + (notes.isEmpty() ? "" : "\n" + notes);
+  }
+}

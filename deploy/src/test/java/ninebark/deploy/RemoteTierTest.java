@@ -1,0 +1,330 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.client.AdminClient;
+import ninebark.deploy.admin.restore.RestoreCommand;
+import ninebark.gateway.client.ClientKey;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.gateway.services.minio.TierAdmin;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Waiting;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+/** A store whose class COLD lies in a second store. */
+@Tag("gate")
+class RemoteTierTest {
+  private static final String BUCKET = "photos";
+  private static final int LENGTH = 300_000;
+  private static final String YAML =
+      "lifecycle: {day-length: 10 min}\ngarbage-collection: {grace: 0 s}\nstripes: {cache: {memory-bytes: 0}}\n";
+  private static final Map<String, String> PROVIDER =
+      Map.of(
+          "AWS_ACCESS_KEY_ID",
+          StoreProcess.ACCESS_KEY,
+          "AWS_SECRET_ACCESS_KEY",
+          StoreProcess.SECRET_KEY);
+
+  @TempDir private static Path providerFolder;
+  private static TestStore provider;
+  private static S3Client atProvider;
+
+  @TempDir private Path folder;
+  private final String cold = "cold-" + UUID.randomUUID();
+  private NetworkLink link;
+  private TestStore store;
+  private S3Client s3;
+  private StoreTiers tiers;
+  private String url;
+
+  @BeforeAll
+  static void startProvider() throws Exception {
+    provider = TestStore.start(providerFolder, "");
+    atProvider = provider.client();
+  }
+
+  @AfterAll
+  static void stopProvider() {
+    atProvider.close();
+    provider.close();
+  }
+
+  @BeforeEach
+  void startStore() throws Exception {
+    link = new NetworkLink(provider.endpoint());
+    url = link.address() + "/" + cold;
+    start("first", YAML);
+    s3.createBucket(r -> r.bucket(BUCKET));
+  }
+
+  private void start(String name, String yaml) throws Exception {
+    store = TestStore.start(folder.resolve(name), yaml);
+    s3 = store.client();
+    tiers = new StoreTiers(folder.resolve(name), PROVIDER);
+  }
+
+  private void stop() {
+    s3.close();
+    store.close();
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    stop();
+    link.close();
+  }
+
+  private static byte[] content(String key) {
+    var bytes = new byte[LENGTH];
+    new Random(key.hashCode()).nextBytes(bytes);
+    return bytes;
+  }
+
+  private void put(String key, String storageClass) {
+    s3.putObject(
+        r -> r.bucket(BUCKET).key(key).storageClass(storageClass),
+        RequestBody.fromBytes(content(key)));
+  }
+
+  private void offload(String... keys) throws Exception {
+    tiers.succeed("add", "COLD", "--to", url);
+    Stream.of(keys).forEach(key -> put(key, "COLD"));
+    tiers.await("waitingBytes", 0);
+  }
+
+  private void assertHas(String key, String original) {
+    assertThat(
+            Arrays.mismatch(
+                s3.getObjectAsBytes(r -> r.bucket(BUCKET).key(key)).asByteArray(),
+                content(original)))
+        .isEqualTo(-1);
+  }
+
+  private void assertUnavailable(String key) {
+    try (var once = store.clientWithoutRetries()) {
+      assertThatThrownBy(() -> once.getObjectAsBytes(r -> r.bucket(BUCKET).key(key)))
+          .isInstanceOfSatisfying(
+              S3Exception.class, refused -> assertThat(refused.statusCode()).isEqualTo(503));
+    }
+  }
+
+  private List<S3Object> stored() {
+    return atProvider.listObjectsV2(r -> r.bucket(cold)).contents();
+  }
+
+  private String restore(String... arguments) {
+    return CommandOutput.withExitCode(
+        new RestoreCommand(PROVIDER),
+        Stream.concat(Stream.of(arguments), Stream.of("--data", "" + tiers.data())).toList());
+  }
+
+  private String saveKey() {
+    var file = folder.resolve("saved.key").toString();
+    CommandOutput.printed(0, "keys", "backup", file, "--data", "" + tiers.data());
+    return file;
+  }
+
+  private void awaitListed(String text) throws Exception {
+    Waiting.awaitAsserted(StoreTiers.TIMEOUT, () -> assertThat(tiers.run("list")).contains(text));
+  }
+
+  @Test
+  void without_its_provider_a_tier_takes_uploads_and_refuses_only_remote_reads() throws Exception {
+    offload("old");
+    assertThat(CommandOutput.printed(0, "durability", "--live", "--admin", store.admin()))
+        .contains("COLD: one copy, at the provider");
+    assertThat(
+            CommandOutput.printed(
+                0, "explain", "object", "s3://photos/old", "--admin", store.admin()))
+        .contains("in the remote tier COLD");
+    link.cut();
+    put("new", "COLD");
+    assertHas("new", "new");
+    assertUnavailable("old");
+    awaitListed("COLD fails: ");
+
+    link.repair();
+    tiers.await("remoteBytes", 2 * LENGTH);
+    Waiting.awaitAsserted(StoreTiers.TIMEOUT, () -> tiers.succeed("list"));
+    assertThat(tiers.run("remove", "COLD")).startsWith("1 ").contains("only copy");
+    tiers.succeed("drain", "COLD");
+    awaitListed("drained");
+    tiers.succeed("remove", "COLD");
+    tiers.succeed("remove", "COLD");
+    awaitListed("no remote tiers");
+    assertThat(stored()).isEmpty();
+    assertHas("old", "old");
+    assertThat(store.reencode("COLD").required("failedVersions").asLong()).isZero();
+  }
+
+  @Test
+  void a_copy_in_a_local_class_keeps_its_data_on_the_disks() throws Exception {
+    put("local", "STANDARD");
+    s3.copyObject(
+        r ->
+            r.sourceBucket(BUCKET)
+                .sourceKey("local")
+                .destinationBucket(BUCKET)
+                .destinationKey("remote")
+                .storageClass("GLACIER_IR"));
+    tiers.succeed("add", "GLACIER_IR", "--to", url);
+    // The first manifest starts the bucket's change feed, which would cancel a running re-encoding.
+    Waiting.await(
+        StoreTiers.TIMEOUT,
+        () -> stored().stream().anyMatch(object -> object.key().startsWith("manifests/")));
+    assertThat(store.reencode("GLACIER_IR").required("failedVersions").asLong()).isZero();
+    tiers.await("waitingBytes", 0);
+    s3.copyObject(
+        r ->
+            r.sourceBucket(BUCKET)
+                .sourceKey("remote")
+                .destinationBucket(BUCKET)
+                .destinationKey("back")
+                .storageClass("STANDARD"));
+    link.cut();
+    assertHas("local", "local");
+    assertHas("back", "local");
+    assertUnavailable("remote");
+  }
+
+  @Test
+  void a_tier_of_the_root_access_key_gets_no_locked_version() throws Exception {
+    s3.createBucket(r -> r.bucket("locked").objectLockEnabledForBucket(true));
+    var root = new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
+    var _ =
+        new AdminClient(URI.create("http://" + store.admin()), Optional.empty(), () -> root)
+            .sendSecrets(
+                "/tiers/add",
+                Map.of(),
+                AdminJson.write(
+                    TierAdmin.Settings.of("COLD", url, root.accessKeyId(), root.secret())),
+                StoreTiers.TIMEOUT);
+    s3.putObject(
+        r -> r.bucket("locked").key("held").storageClass("COLD").objectLockLegalHoldStatus("ON"),
+        RequestBody.fromBytes(content("held")));
+    for (int count = 1; count <= 2; count++) {
+      put("free " + count, "COLD");
+      tiers.await("remoteBytes", (long) count * LENGTH);
+    }
+    assertThat(tiers.sum("waitingBytes")).isEqualTo(LENGTH);
+
+    offload();
+  }
+
+  @Test
+  void damage_at_the_provider_is_named_and_a_backup_repairs_it() throws Exception {
+    offload("one");
+    var _ = saveKey();
+    var backup =
+        new ArrayList<>(List.of("start", "--wait", "--data", "" + tiers.data(), "--to", url));
+    assertThat(CommandOutput.withExitCode(new BackupCommand(PROVIDER), backup))
+        .startsWith("1 ")
+        .contains("another folder");
+    backup.set(backup.size() - 1, url + "-backup");
+    assertThat(CommandOutput.withExitCode(new BackupCommand(PROVIDER), backup)).startsWith("0 ");
+    assertThat(tiers.run("add", "OTHER", "--to", url + "-backup"))
+        .startsWith("1 ")
+        .contains("has a backup");
+    assertThat(tiers.run("add", "OTHER", "--to", url)).startsWith("1 ").contains("another tier");
+    stored().stream()
+        .filter(pack -> pack.size() > LENGTH)
+        .forEach(
+            pack ->
+                atProvider.putObject(
+                    r -> r.bucket(cold).key(pack.key()),
+                    RequestBody.fromBytes(new byte[pack.size().intValue()])));
+    stop();
+    start("first", YAML);
+
+    assertUnavailable("one");
+    assertThat(tiers.run("check", "COLD", "--all")).startsWith("1 ").contains("photos/one");
+    assertThat(restore("--from", url + "-backup", "--overwrite", "--yes"))
+        .startsWith("0 ")
+        .contains("1 restored");
+    tiers.await("waitingBytes", 0);
+    assertHas("one", "one");
+  }
+
+  @Test
+  void the_space_of_deleted_versions_returns_at_the_provider() throws Exception {
+    IntStream.range(0, 10).forEach(i -> put("k" + i, "GLACIER_IR"));
+    stop();
+    start("first", YAML.replace("0 s}", "0 s, orphan-age: 2 s}"));
+    tiers.succeed("add", "GLACIER_IR", "--to", url);
+    tiers.await("waitingBytes", 0);
+    IntStream.range(4, 10).forEach(i -> s3.deleteObject(r -> r.bucket(BUCKET).key("k" + i)));
+    Waiting.awaitAsserted(
+        StoreTiers.TIMEOUT,
+        () -> {
+          tiers.succeed("check", "GLACIER_IR");
+          assertThat(stored().stream().mapToLong(S3Object::size).sum()).isLessThan(5 * LENGTH);
+        });
+    IntStream.range(0, 4).forEach(i -> assertHas("k" + i, "k" + i));
+  }
+
+  @Test
+  void an_older_index_deletes_nothing_and_a_take_over_stops_the_old_store() throws Exception {
+    offload("early");
+    var key = saveKey();
+    stop();
+    var data = tiers.data();
+    assertThat(
+            new ProcessBuilder("cp", "-a", "--sparse=always", "" + data, data + ".old")
+                .start()
+                .waitFor())
+        .isZero();
+    start("first", YAML);
+    offload("late");
+    offload("later");
+    stop();
+    Folders.delete(data);
+    Files.move(Path.of(data + ".old"), data);
+    start("first", YAML);
+    awaitListed("is paused");
+    assertThat(tiers.succeed("check", "COLD")).doesNotContain("Pruned");
+    assertThat(restore("--from", url, "--take-over")).startsWith("0 ").contains("2 restored");
+    assertThat(tiers.run("resume", "COLD")).contains("--yes");
+    tiers.succeed("resume", "COLD", "--yes");
+    assertHas("later", "later");
+    stop();
+
+    start("second", YAML);
+    assertThat(tiers.run("add", "COLD", "--to", url)).startsWith("1 ").contains("--take-over");
+    assertThat(restore("--from", url, "--key", key, "--take-over")).startsWith("0 ");
+    tiers.succeed("resume", "COLD", "--yes");
+    offload("new");
+    tiers.succeed("check", "COLD", "--all");
+    assertHas("early", "early");
+    assertThat(stored().stream().mapToLong(S3Object::size).sum())
+        .as("nothing is uploaded again")
+        .isLessThan(5 * LENGTH);
+    stop();
+    start("first", YAML);
+    awaitListed("another store has taken over");
+  }
+}

@@ -1,0 +1,110 @@
+package ninebark.gateway.remote.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Gatherers;
+import ninebark.gateway.remote.archive.ArchiveSource;
+import ninebark.gateway.remote.archive.ManifestWriter;
+import ninebark.gateway.remote.provider.Provider;
+import ninebark.gateway.remote.provider.ProviderAccess;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.StripeId;
+
+/**
+ * The backup of the versions of one remote tier, with a state of its own in the index. Threads:
+ * one.
+ */
+public final class PartialBackup {
+  private static final int PAGE = 1_000;
+
+  private final BackupState state;
+  private final BackupPlan plan;
+  private final Provider provider;
+  private final BackupWriter writer;
+
+  /**
+   * The stored state of a tier's backup.
+   *
+   * @param head the newest manifest that the index knows
+   * @param checked the time of the last check, which found {@code problemCount} problems
+   */
+  public record Progress(
+      Optional<Instant> head,
+      Optional<Instant> completeUntil,
+      int unreadableCount,
+      Optional<Instant> checked,
+      long problemCount,
+      long storedBytes) {}
+
+  /**
+   * @param keep time for which old manifests keep their packs
+   */
+  public PartialBackup(
+      ArchiveSource source,
+      DataCipher cipher,
+      ProviderAccess access,
+      Provider provider,
+      Duration keep) {
+    this.provider = provider;
+    state = new BackupState(source.index(), cipher, rows(source.tier().orElseThrow()));
+    plan = new BackupPlan(access, keep, false, Instant.EPOCH);
+    writer = new BackupWriter(source, state, provider);
+  }
+
+  /** Returns the prefix of a tier's reports in the index. */
+  public static String rows(String tier) {
+    return "tier/" + tier + "/";
+  }
+
+  public static Progress progress(
+      Index index, DataCipher cipher, String tier, ProviderAccess access) throws IOException {
+    var state = new BackupState(index, cipher, rows(tier));
+    var plan = new BackupPlan(access, Duration.ZERO, false, Instant.EPOCH);
+    var written = state.written(plan);
+    var checked = state.checked(plan);
+    return new Progress(
+        written.head(),
+        written.completeUntil(),
+        written.unreadableCount(),
+        checked.map(BackupState.Checked::time),
+        checked.map(BackupState.Checked::problemCount).orElse(0L),
+        checked.map(BackupState.Checked::storedBytes).orElse(0L));
+  }
+
+  /** Returns those of these packs that versions or recent readers need. */
+  public static List<StripeId> referenced(Index index, Set<StripeId> packs) throws IOException {
+    var known = new ArrayList<StripeId>();
+    for (var page : packs.stream().gather(Gatherers.windowFixed(PAGE)).toList()) {
+      known.addAll(index.query(new Query.FindKnownStripes(page)));
+    }
+    return known;
+  }
+
+  /** Writes a manifest if anything has changed, and returns its writer. */
+  public ManifestWriter write(Instant now) throws IOException {
+    boolean _ = writer.write(plan, now);
+    return writer.manifests();
+  }
+
+  /**
+   * Checks the archive.
+   *
+   * @param minimumAge younger packs are not compacted; empty to neither compact nor prune
+   */
+  public void check(
+      boolean readsAll, Optional<Duration> minimumAge, Transcript transcript, Instant now)
+      throws IOException {
+    // Old manifests of a tier are no promise, so an unsaved root key need not keep them.
+    var check = new BackupCheck(provider, state, plan, () -> true, transcript, now);
+    minimumAge.ifPresent(check::setMinimumAge);
+    check.setReadOnly(minimumAge.isEmpty());
+    check.run(readsAll);
+  }
+}
