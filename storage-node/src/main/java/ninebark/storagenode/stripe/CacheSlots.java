@@ -19,7 +19,7 @@ final class CacheSlots {
 
   static final int HEAP_BYTES_PER_SLOT = 9;
 
-  private static final int WAYS = 8;
+  private static final int MAX_WAYS = 32;
   private static final int LOCK_COUNT = 64;
   private static final long EMPTY = 0;
 
@@ -31,6 +31,10 @@ final class CacheSlots {
   }
 
   private final Medium medium;
+
+  /** The slots of one set. */
+  private final int ways;
+
   private final long[] keys;
 
   /** The number of uses of a slot's set since the last use of the slot. */
@@ -41,7 +45,8 @@ final class CacheSlots {
 
   CacheSlots(Medium medium, long bytes) {
     this.medium = medium;
-    keys = new long[Math.toIntExact(bytes / SLOT_BYTES / WAYS * WAYS)];
+    ways = (int) Math.min(MAX_WAYS, bytes / SLOT_BYTES);
+    keys = new long[Math.toIntExact(bytes / SLOT_BYTES / ways * ways)];
     ages = new byte[keys.length];
   }
 
@@ -62,12 +67,12 @@ final class CacheSlots {
 
   /** Locks the set of a key, and works on the key's slot, or else on the slot to replace. */
   private boolean withSlot(long key, IntPredicate work) {
-    int set = Math.floorMod(key, keys.length / WAYS);
+    int set = Math.floorMod(key, keys.length / ways);
     var lock = locks.get(set % LOCK_COUNT);
     lock.lock();
     try {
-      int chosen = set * WAYS;
-      for (int slot = chosen; slot < (set + 1) * WAYS && keys[chosen] != key; slot++) {
+      int chosen = set * ways;
+      for (int slot = chosen; slot < (set + 1) * ways && keys[chosen] != key; slot++) {
         if (keys[slot] == key || ages[slot] > ages[chosen]) {
           chosen = slot;
         }
@@ -80,8 +85,8 @@ final class CacheSlots {
 
   /** Returns the position of a slot, which becomes the most recently used. */
   private long use(int slot) {
-    int first = slot / WAYS * WAYS;
-    for (int other = first; other < first + WAYS; other++) {
+    int first = slot / ways * ways;
+    for (int other = first; other < first + ways; other++) {
       ages[other] = (byte) Math.min(Byte.MAX_VALUE, ages[other] + 1);
     }
     ages[slot] = 0;
