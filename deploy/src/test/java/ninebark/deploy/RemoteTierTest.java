@@ -271,6 +271,22 @@ class RemoteTierTest {
   }
 
   @Test
+  void a_deleted_bucket_and_a_rotated_root_key_do_not_stop_a_tier() throws Exception {
+    offload("gone");
+    s3.deleteObject(r -> r.bucket(BUCKET).key("gone"));
+    s3.deleteBucket(r -> r.bucket(BUCKET));
+    s3.createBucket(r -> r.bucket(BUCKET));
+    offload("old key");
+    CommandOutput.printed(0, "keys", "rotate", "--data", "" + tiers.data());
+    offload("new key");
+    stop();
+    start("first", YAML);
+    tiers.succeed("check", "COLD", "--all");
+    assertHas("old key", "old key");
+    assertHas("new key", "new key");
+  }
+
+  @Test
   void the_space_of_deleted_versions_returns_at_the_provider() throws Exception {
     IntStream.range(0, 10).forEach(i -> put("k" + i, "GLACIER_IR"));
     stop();

@@ -29,7 +29,7 @@ import ninebark.storagenode.units.Amounts;
  */
 public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     implements TierAdmin, RestoreTarget.TakeOver {
-  private static final int MAX_TIERS = 32;
+  private static final int MAX_TIERS = 8;
   private static final Pattern NAME = Pattern.compile("[A-Z0-9][A-Z0-9_-]{0,63}");
   private static final Pattern PRICE = Pattern.compile("[0-9]{1,9}(\\.[0-9]{1,6})?");
   private static final Set<String> LOCAL_CLASSES =

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.archive.ManifestWriter;
@@ -90,7 +91,7 @@ final class TierFolder implements AutoCloseable {
   }
 
   /** Uploads changes, then frees their shards. Returns true if more is waiting. */
-  boolean upload() throws IOException {
+  boolean upload(Semaphore memory) throws IOException, InterruptedException {
     FolderClaim.requireNewest(provider, tier);
     if (!isCompared) {
       var confirmed =
@@ -107,9 +108,14 @@ final class TierFolder implements AutoCloseable {
       }
       isCompared = true;
     }
-    var writer = backup.write(tiers.clock.instant());
-    offload(writer);
-    return writer.hasMore();
+    memory.acquire();
+    try {
+      var writer = backup.write(tiers.clock.instant());
+      offload(writer);
+      return writer.hasMore();
+    } finally {
+      memory.release();
+    }
   }
 
   private void offload(ManifestWriter writer) throws IOException {

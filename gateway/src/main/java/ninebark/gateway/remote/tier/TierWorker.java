@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.remote.archive.ArchiveSource;
@@ -58,6 +59,9 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
   /** Each tier has a thread of its own, so that one provider delays no other. */
   private final Map<String, Uploads> running = new ConcurrentHashMap<>();
 
+  /** Each upload holds its packs in the heap. */
+  private final Semaphore memory = new Semaphore(2, true);
+
   private final ReentrantLock oneCheck = new ReentrantLock();
   private final Job requestedCheck = new Job();
   private volatile List<TierStatus> lastStatus = List.of();
@@ -87,7 +91,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
       loop = new BackgroundLoop("tier " + tier.name(), setup.interval, this::runRound);
     }
 
-    private Duration runRound() throws IOException {
+    private Duration runRound() throws IOException, InterruptedException {
       var tier =
           tiers.find(folder.tier.name()).filter(now -> now.changed().equals(folder.tier.changed()));
       if (tier.isEmpty()) {
@@ -98,7 +102,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
           tiers.delete(tier.get());
           LOG.info("tier {}: removed", folder.tier.name());
         }
-        boolean hasMore = tier.get().isWritable() && folder.upload();
+        boolean hasMore = tier.get().isWritable() && folder.upload(memory);
         TierStatus.saveFailure(tiers, folder.tier, Optional.empty());
         return hasMore ? Duration.ZERO : setup.interval;
       } catch (IOException | RuntimeException failure) {
