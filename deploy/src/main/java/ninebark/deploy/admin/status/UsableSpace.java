@@ -8,6 +8,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.GroupChoice;
@@ -51,8 +52,8 @@ final class UsableSpace {
                         / Math.max(1, place.drive().capacityBytes())),
                 1,
                 sharers.size());
-        disks.put(
-            place.disk(), new Space(status.capacityBytes() / parts, status.freeBytes() / parts));
+        long free = status.state() == DiskState.FULL ? 0 : status.freeBytes();
+        disks.put(place.disk(), new Space(status.capacityBytes() / parts, free / parts));
       }
     }
   }
