@@ -33,6 +33,12 @@ diskSize: 100Gi
 # Class of all volumes; by default, that of the cluster.
 storageClassName: ""
 
+# Buckets, users and policies that each start applies, see deploy/docs/guides/DECLARE.md:
+# {buckets: {photos: {}}, users: {app: {policies: [readwrite]}}}
+declare: {}
+# Secret with the secret key of each declared user, under the user's name.
+usersSecret: ""
+
 # More keys of the configuration; 'ninebark config' prints all.
 config: {}
 

@@ -9,6 +9,15 @@ data:
   {{- if $.Values.tlsSecret }}
   {{- $_ := set $config "tls" (list (dict "certificate" "/tls/tls.crt" "key" "/tls/tls.key")) }}
   {{- end }}
+  {{- if and $.Values.declare (ne $set.roles "storage") }}
+  {{- $_ := set $config "declare" (deepCopy $.Values.declare) }}
+  {{- range $name, $user := $config.declare.users }}
+  {{- if or (not $.Values.usersSecret) (hasKey $user "secret-key") }}
+  {{- fail (printf "declare.users.%s: expected its secret key only in the Secret that usersSecret names" $name) }}
+  {{- end }}
+  {{- $_ := set $user "secret-key-file" (printf "/users/%s" $name) }}
+  {{- end }}
+  {{- end }}
   {{- range $index := until (int $set.diskCount) }}
   {{- $_ := set $config "disks" (append ($config.disks | default list) (printf "/disks/%d" $index)) }}
   {{- end }}

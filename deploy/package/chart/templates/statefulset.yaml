@@ -85,6 +85,9 @@ spec:
             {{- if $.Values.tlsSecret }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
+            {{- if and $.Values.usersSecret (ne $set.roles "storage") }}
+            - {name: users, mountPath: /users, readOnly: true}
+            {{- end }}
             - {name: data, mountPath: /var/lib/ninebark}
             - {name: tmp, mountPath: /tmp}
             {{- range $index := until (int $set.diskCount) }}
@@ -102,6 +105,10 @@ spec:
         {{- with $.Values.tlsSecret }}
         - name: tls
           secret: {secretName: {{ . }}}
+        {{- end }}
+        {{- if and $.Values.usersSecret (ne $set.roles "storage") }}
+        - name: users
+          secret: {secretName: {{ $.Values.usersSecret }}}
         {{- end }}
   volumeClaimTemplates:
     {{- $sizes := dict "data" $set.dataSize }}

@@ -40,6 +40,14 @@ prices: {}
 
 # Accounts that a start creates if they are missing: [{id: 64 hex digits, display-name: app, keys: [{access-key: ..., secret-key: ...}]}].
 accounts: []
+# Buckets, users and policies that each start creates or updates, and never deletes; see deploy/docs/guides/DECLARE.md.
+declare:
+  # Buckets by name: {photos: {}, backups: {versioning: true, object-lock: true}, site: {public-read: true}}.
+  buckets: {}
+  # Users by name, which is also the access key: {app: {secret-key-file: /run/secrets/app, policies: [readwrite]}}.
+  users: {}
+  # IAM policies by name, each as a text in JSON.
+  policies: {}
 # Service that encrypts the file root.key, see deploy/docs/guides/ENCRYPTION.md: {protocol: vault, endpoint: "https://...", key: ninebark}.
 key-service: null
 # Log of administrative changes and denied requests, see deploy/docs/operations/AUDIT.md. It lies in the folder 'audit' of the data folder.

@@ -64,6 +64,8 @@ import picocli.CommandLine.Spec;
           + " by",
       "                                             the first start and stored in DIR/credentials",
       "  MINIO_...                                  variables of MinIO, see deploy/docs/start/MINIO.md",
+      "  NINEBARK_BUCKETS                           buckets to create, such as photos,logs",
+      "  NINEBARK_DECLARE                           buckets, users and policies, as in the key declare",
       "  NINEBARK_ROOT_KEY                          key that encrypts all data, instead of root.key",
       "  NINEBARK_METRICS_TOKEN                     token for metrics, instead of the file"
           + " metrics.token",

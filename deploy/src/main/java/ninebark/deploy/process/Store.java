@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import ninebark.deploy.admin.diagnose.RecentLog;
 import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.plan.ClusterIdentity;
@@ -90,12 +91,12 @@ public final class Store implements AutoCloseable {
   }
 
   private Store(
-      NinebarkConfig config,
+      NinebarkConfig file,
       Optional<ClusterIdentity> membership,
       Map<String, String> environment,
       Consumer<Throwable> panic)
       throws IOException, ConfigException {
-    this.config = config;
+    config = Declarations.complete(file, environment);
     drainTimeout = config.drainTimeout();
     var meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var name = membership.map(ClusterIdentity::node).orElse("ninebark");
@@ -115,6 +116,8 @@ public final class Store implements AutoCloseable {
       data = new StoreData(inputs, membership, panic);
       var workers = new StoreWorkers(inputs, data, this::runningReads);
       s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
+      // Before the admin part exists, no health check reports that the store is ready.
+      s3.applyDeclarations();
       admin = new StoreAdmin(inputs, data, workers, s3);
 
       workers.start(admin.status::isClockTrusted);

@@ -35,6 +35,8 @@ import ninebark.gateway.remote.replication.Replication;
 import ninebark.gateway.remote.tier.TierCommands;
 import ninebark.gateway.remote.tier.TierWorker;
 import ninebark.gateway.s3.targets.ReplicationProgress;
+import ninebark.gateway.services.declare.DeclaredBuckets;
+import ninebark.gateway.services.declare.DeclaredIdentities;
 import ninebark.metadata.TracedIndex;
 import ninebark.storagenode.background.ClientTraffic;
 
@@ -159,6 +161,18 @@ final class StoreGateway {
     auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
     data.shareSecrets();
+  }
+
+  void applyDeclarations() throws IOException {
+    var identities = gateway.identities();
+    new DeclaredIdentities(identities, new SecretBox(data.rootKeys), clock.instant())
+        .apply(config.declare());
+    new DeclaredBuckets(
+            data.index,
+            identities.accounts().owner().id(),
+            config.gateway().limits().region(),
+            config.gateway().legacyBucketDefaults())
+        .apply(config.declare());
   }
 
   void start(BooleanSupplier isBackgroundLeader) {

@@ -26,6 +26,7 @@ final class ShownSettings {
           "deviceClasses.*",
           "accounts.id",
           "accounts.displayName",
+          "declare.users.*.policies",
           "audit.bucket",
           "keyService.protocol",
           "keyService.key",

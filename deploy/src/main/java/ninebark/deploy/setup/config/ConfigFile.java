@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.JsonNode;
@@ -95,8 +96,16 @@ public final class ConfigFile {
               .map(place -> "line " + place.getLineNr() + ": ")
               .orElse("");
       throw new ConfigException(
-          source, List.of(where + "expected YAML: " + notYaml.getOriginalMessage()));
+          source, List.of(where + "expected YAML: " + withoutQuotes(notYaml.getOriginalMessage())));
     }
+  }
+
+  /** Removes the indented lines of a parser's message. They quote the text, which has secrets. */
+  private static String withoutQuotes(String message) {
+    return message
+        .lines()
+        .filter(line -> !line.isBlank() && !line.startsWith(" "))
+        .collect(Collectors.joining(", "));
   }
 
   public static String essentials() {

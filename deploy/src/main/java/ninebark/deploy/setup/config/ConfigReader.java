@@ -53,7 +53,7 @@ final class ConfigReader {
   private <R extends Record> Optional<R> read(
       JsonNode node, Class<R> type, Optional<R> defaults, String path) {
     if (!node.isObject()) {
-      problems.add(at(path) + "found " + describe(node) + ", expected keys and values");
+      problems.add(at(path) + "found " + describe(node, path) + ", expected keys and values");
       return Optional.empty();
     }
     var keys = keys(type);
@@ -132,7 +132,7 @@ final class ConfigReader {
 
   private Optional<Object> list(JsonNode node, String name, Type element, String path) {
     if (!node.isArray()) {
-      problems.add(at(path) + "found " + describe(node) + ", expected a list");
+      problems.add(at(path) + "found " + describe(node, path) + ", expected a list");
       return Optional.empty();
     }
     var list = new ArrayList<Object>();
@@ -147,7 +147,7 @@ final class ConfigReader {
   private Optional<Object> map(
       JsonNode node, String name, Type type, Optional<Object> inherited, String path) {
     if (!node.isObject()) {
-      problems.add(at(path) + "found " + describe(node) + ", expected names and values");
+      problems.add(at(path) + "found " + describe(node, path) + ", expected names and values");
       return Optional.empty();
     }
     var map = new LinkedHashMap<Object, Object>();
@@ -185,7 +185,7 @@ final class ConfigReader {
 
   private Optional<Object> plain(JsonNode node, String name, Class<?> type, String path) {
     if (node.isObject() || node.isArray()) {
-      problems.add(at(path) + "found " + describe(node) + ", expected one value");
+      problems.add(at(path) + "found " + describe(node, path) + ", expected one value");
       return Optional.empty();
     }
     var text = node.asString();
@@ -320,14 +320,20 @@ final class ConfigReader {
   }
 
   private static String join(String path, String key) {
-    return path.isEmpty() ? key : path + "." + key;
+    // Without a space after its colon, a key includes its value, which may be secret.
+    var shown = key.replaceFirst("(?s)([:= ]).+", "$1...");
+    return path.isEmpty() ? shown : path + "." + shown;
   }
 
   private static String at(String path) {
     return path.isEmpty() ? "" : path + ": ";
   }
 
-  private static String describe(JsonNode node) {
+  private static String describe(JsonNode node, String path) {
+    if (node.isValueNode() && (path.equals("declare") || path.startsWith("declare.users"))) {
+      return "one value"; // It may be a misplaced secret.
+    }
+
     return node.isObject() ? "keys" : node.isArray() ? "a list" : "'" + node.asString() + "'";
   }
 }

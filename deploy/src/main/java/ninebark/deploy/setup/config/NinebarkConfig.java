@@ -10,6 +10,7 @@ import java.util.Set;
 import ninebark.gateway.GatewayConfig;
 import ninebark.gateway.client.KeyServiceConfig;
 import ninebark.gateway.http.ServerCertificates;
+import ninebark.gateway.services.declare.DeclareConfig;
 import ninebark.lifecycle.GarbageCollectionConfig;
 import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.metadata.lifecycle.TieringConfig;
@@ -37,6 +38,7 @@ import ninebark.storagenode.units.Amounts;
  * @param deviceClasses labels of disks, each with folders, nodes or beginnings of disk ids
  * @param prices per TB of disk space and month, by device class
  * @param accounts accounts beside the root account
+ * @param declare buckets, users and policies that each start applies
  * @param keyService encrypts the file of the root key
  * @param audit log of administrative changes and denied requests
  * @param metadataCacheBytes cache of all RocksDBs of the process: the index and the disks' lists of
@@ -58,6 +60,7 @@ public record NinebarkConfig(
     Map<String, List<String>> deviceClasses,
     Map<String, Double> prices,
     List<AccountConfig> accounts,
+    DeclareConfig declare,
     Optional<KeyServiceConfig> keyService,
     AuditConfig audit,
     GatewayConfig gateway,
@@ -88,6 +91,7 @@ public record NinebarkConfig(
           Map.of(),
           Map.of(),
           List.of(),
+          DeclareConfig.NONE,
           Optional.empty(),
           AuditConfig.DEFAULT,
           GatewayConfig.DEFAULT,
@@ -183,6 +187,7 @@ public record NinebarkConfig(
         deviceClasses,
         prices,
         accounts,
+        declare,
         keyService,
         audit,
         gateway,

@@ -178,6 +178,9 @@ public record MinioVariables(
               "updates are packages, see [installation](../start/INSTALL.md)",
               "MINIO_UPDATE"),
           holds(".*", "for trials, drives may be folders of the system disk", "", "MINIO_CI_CD"),
+          refused(
+              "set `NINEBARK_BUCKETS`, see [declarations](../guides/DECLARE.md)",
+              "MINIO_DEFAULT_BUCKETS"),
           refused("there is no such setting", "MINIO_*"));
 
   private static Row used(String meaning, String... names) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.Compression;
@@ -222,5 +223,26 @@ class ConfigFileTest {
     assertThatThrownBy(() -> ConfigFile.parse("listen: " + "[".repeat(5000), "deep.yaml"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("expected YAML");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "app=s3cret-key",
+        "users: {app: s3cret-key}",
+        "users: {app:s3cret-key}",
+        "users: {app: {secret-key:s3cret-key}}",
+        "users: {app: {secret-key: s3cret-key",
+        "users: {app: {secret-key: s3cret, policies: []}}",
+        "users: {app: {policies: []}}",
+        "users: {app: {secret-key-file: missing, policies: []}}",
+        "buckets: {Photos: {}}",
+        "policies: {all: '{}'}"
+      })
+  void a_wrong_declaration_is_refused_without_its_secret(String text) {
+    assertThatThrownBy(
+            () -> Declarations.complete(NinebarkConfig.DEFAULT, Map.of("NINEBARK_DECLARE", text)))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageNotContaining("s3cret");
   }
 }

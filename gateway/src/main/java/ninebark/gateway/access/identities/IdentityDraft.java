@@ -1,5 +1,6 @@
 package ninebark.gateway.access.identities;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 import ninebark.gateway.access.identities.IamResource.IamIdentity;
 import ninebark.gateway.access.identities.IamResource.Kind;
@@ -127,6 +129,27 @@ public final class IdentityDraft {
     created.id = Ids.unique(created.kind());
     created.created = now;
     add(created);
+  }
+
+  /**
+   * Adds an identity whose id follows from its name. So two sites that both add it can merge it.
+   */
+  public void addWithDerivedId(IamResource created, String name, Instant now) {
+    add(created, name, now);
+    var digest = UUID.nameUUIDFromBytes((account + name).getBytes(StandardCharsets.UTF_8));
+    var id = created.kind().idPrefix + "%017X".formatted(digest.getLeastSignificantBits());
+    // A renamed identity keeps its id.
+    if (list(created.kind()).stream().noneMatch(other -> other.id.equals(id))) {
+      created.id = id;
+    }
+  }
+
+  /** Returns the ARN of the account's policy with a name, else of the built-in policy. */
+  public Optional<String> policyArn(String name) {
+    return has(Kind.POLICY, name)
+        ? Optional.of(get(Kind.POLICY, name).arn(account))
+        : Optional.of(BuiltInPolicies.PREFIX + name)
+            .filter(_ -> BuiltInPolicies.all().containsKey(name));
   }
 
   /** Returns the users, groups and roles that have a managed policy, also as their boundary. */

@@ -164,13 +164,7 @@ final class MinioUsers {
 
   /** Returns the ARN of the account's policy with a name, else of the one that every store has. */
   String policyArn(String name) {
-    if (draft.has(Kind.POLICY, name)) {
-      return arn(draft.get(Kind.POLICY, name));
-    }
-    if (BuiltInPolicies.all().containsKey(name)) {
-      return BuiltInPolicies.PREFIX + name;
-    }
-    throw noSuchPolicy(name);
+    return draft.policyArn(name).orElseThrow(() -> noSuchPolicy(name));
   }
 
   /** Returns the documents of all policies by name. */

@@ -1,0 +1,125 @@
+package ninebark.gateway.services.declare;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import ninebark.gateway.access.policy.Policy;
+import ninebark.gateway.protocol.document.ObjectOwnership;
+import ninebark.gateway.protocol.document.PublicAccessBlock;
+import ninebark.metadata.AccountId;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Index;
+import ninebark.metadata.LockSettings;
+import ninebark.metadata.Query;
+import ninebark.metadata.Reply;
+import ninebark.metadata.Versioning;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies declared buckets. Each step is idempotent, so gateways may race, and the next start
+ * completes an interrupted start.
+ *
+ * @param legacyDefaults true if new buckets allow ACLs and public access
+ */
+public record DeclaredBuckets(Index index, AccountId owner, String region, boolean legacyDefaults) {
+  private static final Logger LOG = LoggerFactory.getLogger(DeclaredBuckets.class);
+  private static final DocumentName POLICY = Policy.KIND.name();
+  private static final DocumentName BLOCK = PublicAccessBlock.KIND.name();
+
+  /** Creates the missing buckets, and gives all their declared settings. */
+  public void apply(DeclareConfig declared) throws IOException {
+    for (var entry : declared.buckets().entrySet()) {
+      var found = index.findBucket(entry.getKey());
+      configure(
+          found.isPresent()
+              ? found.get()
+              : create(new BucketName(entry.getKey()), entry.getValue()),
+          entry.getValue());
+    }
+  }
+
+  private Bucket create(BucketName name, DeclareConfig.BucketConfig declared) throws IOException {
+    Map<DocumentName, String> documents =
+        legacyDefaults
+            ? Map.of()
+            : Map.of(
+                BLOCK,
+                PublicAccessBlock.ALL.text(),
+                ObjectOwnership.KIND.name(),
+                ObjectOwnership.BUCKET_OWNER_ENFORCED.text());
+    return switch (index.submit(
+        new Command.CreateBucket(name, owner, region, declared.objectLock(), documents))) {
+      case Reply.CreateBucket.Created(var bucket) -> {
+        LOG.info("bucket {}: created as declared", name.value());
+        yield bucket;
+      }
+      case Reply.CreateBucket.AlreadyExists(var bucket) -> bucket;
+      case Reply.CreateBucket.TooManyBuckets(var limit) ->
+          throw refusal(name, "the limit of " + limit + " buckets is reached");
+    };
+  }
+
+  private void configure(Bucket bucket, DeclareConfig.BucketConfig declared) throws IOException {
+    if (!bucket.owner().equals(owner)) {
+      throw refusal(bucket.name(), "another account has this bucket, expected another name");
+    }
+    if ((declared.versioning() || declared.objectLock())
+        && bucket.versioning() != Versioning.ENABLED) {
+      change(bucket, "versioning", new Command.SetVersioning(bucket.id(), Versioning.ENABLED));
+    }
+    if (declared.objectLock() && bucket.lock().isEmpty()) {
+      change(
+          bucket,
+          "Object Lock",
+          new Command.SetLockSettings(bucket.id(), new LockSettings(Optional.empty())));
+    }
+    var policy = index.query(new Query.ReadDocument(bucket.id(), POLICY));
+    boolean isPublic = policy.equals(Optional.of(publicPolicy(bucket)));
+    if (declared.publicRead() && !isPublic) {
+      if (policy
+          .isPresent()) { // A client that sets a policy must not be able to prevent the next start.
+        LOG.warn(
+            "declare.buckets.{}: public-read is not applied, because the bucket has a policy of its own",
+            bucket.name());
+        return;
+      }
+      change(bucket, "public access block", new Command.DeleteDocument(bucket.id(), BLOCK));
+      change(bucket, "policy", new Command.PutDocument(bucket.id(), POLICY, publicPolicy(bucket)));
+    } else if (!declared.publicRead() && isPublic) {
+      if (!legacyDefaults) {
+        change(
+            bucket,
+            "public access block",
+            new Command.PutDocument(bucket.id(), BLOCK, PublicAccessBlock.ALL.text()));
+      }
+      change(bucket, "policy", new Command.DeleteDocument(bucket.id(), POLICY));
+    }
+  }
+
+  /** Returns the policy of public-read. Later starts recognize it by its exact text. */
+  private static String publicPolicy(Bucket bucket) {
+    return
+"""
+{"Version":"2012-10-17","Statement":[{"Sid":"DeclaredPublicRead","Effect":"Allow",\
+"Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::%s/*"}]}\
+"""
+        .formatted(bucket.name().value());
+  }
+
+  private void change(Bucket bucket, String setting, Command<Reply.ChangeBucket> command)
+      throws IOException {
+    if (!(index.submit(command) instanceof Reply.ChangeBucket.Changed)) {
+      throw refusal(
+          bucket.name(), setting + " cannot be changed; the bucket may be in migration or deleted");
+    }
+    LOG.info("bucket {}: {} changed as declared", bucket.name().value(), setting);
+  }
+
+  private static IOException refusal(BucketName name, String reason) {
+    return new IOException("declare.buckets." + name.value() + ": " + reason);
+  }
+}

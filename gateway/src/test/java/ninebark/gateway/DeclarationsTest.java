@@ -1,0 +1,103 @@
+package ninebark.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import ninebark.gateway.access.identities.BuiltInPolicies;
+import ninebark.gateway.access.identities.IamResource;
+import ninebark.gateway.access.identities.Identities;
+import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.services.declare.DeclareConfig;
+import ninebark.gateway.services.declare.DeclaredBuckets;
+import ninebark.gateway.services.declare.DeclaredIdentities;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.storagenode.RootKeys;
+import org.junit.jupiter.api.Test;
+
+class DeclarationsTest {
+  private static DeclareConfig declaration(String user, String secret, String policy) {
+    return new DeclareConfig(
+        Map.of("site", new DeclareConfig.BucketConfig(true, false, true)),
+        Map.of(
+            user,
+            new DeclareConfig.UserConfig(Optional.of(secret), Optional.empty(), List.of(policy))),
+        Map.of("own", BuiltInPolicies.all().get("readonly")));
+  }
+
+  /** Applies a declaration, and returns the epochs of the identities and of the bucket. */
+  private static List<Long> apply(TestStore store, Identities identities, DeclareConfig declared)
+      throws IOException {
+    new DeclaredIdentities(
+            identities, new SecretBox(RootKeys.of(new byte[RootKeys.KEY_BYTES])), Instant.now())
+        .apply(declared);
+    new DeclaredBuckets(store.index, TestStore.ROOT, "us-east-1", false).apply(declared);
+    return List.of(identities.epoch(), store.index.findBucket("site").orElseThrow().epoch());
+  }
+
+  @Test
+  void gateways_may_race_and_a_later_start_writes_nothing() throws Exception {
+    var declared = declaration("app", "first-secret", "own");
+    try (var store = TestStore.start();
+        var threads = Executors.newFixedThreadPool(2)) {
+      var second = store.secondGateway(store.index);
+      try {
+        var one = threads.submit(() -> apply(store, store.identities(), declared));
+        var other = threads.submit(() -> apply(store, second.identities(), declared));
+        long epoch = one.get().getFirst();
+        assertThat(other.get().getFirst()).isEqualTo(epoch);
+        long bucketEpoch = store.index.findBucket("site").orElseThrow().epoch();
+        assertThat(apply(store, second.identities(), declared)).containsExactly(epoch, bucketEpoch);
+      } finally {
+        second.close(Duration.ZERO);
+      }
+    }
+  }
+
+  @Test
+  void a_disabled_user_stays_disabled_with_a_new_secret() throws Exception {
+    try (var store = TestStore.start()) {
+      var identities = store.identities();
+      apply(store, identities, declaration("app", "first-secret", "own"));
+      var _ =
+          identities.change(
+              TestStore.ROOT,
+              draft -> {
+                draft
+                    .edit(IamResource.Kind.USER, "app")
+                    .accessKeys()
+                    .replaceAll(key -> key.withActive(false));
+                return true;
+              });
+      apply(store, identities, declaration("app", "second-secret", "own"));
+      assertThat(identities.isDisabled(identities.holderOfKey("app").orElseThrow())).isTrue();
+    }
+  }
+
+  @Test
+  void keys_and_buckets_of_others_and_unknown_policies_are_refused() throws Exception {
+    try (var store = TestStore.start()) {
+      var identities = store.identities();
+      assertThatThrownBy(
+              () ->
+                  apply(
+                      store, identities, declaration(TestStore.ACCESS_KEY, "first-secret", "own")))
+          .hasMessageContaining("another user has this access key");
+      assertThatThrownBy(() -> apply(store, identities, declaration("app", "first-secret", "typo")))
+          .hasMessageContaining("found 'typo'");
+      assertThat(identities.holderOfKey("app")).isEmpty();
+      var _ =
+          store.index.submit(
+              new Command.CreateBucket(new BucketName("site"), TestStore.OTHER, "us-east-1"));
+      assertThatThrownBy(() -> apply(store, identities, declaration("app", "first-secret", "own")))
+          .hasMessageContaining("another account");
+    }
+  }
+}
