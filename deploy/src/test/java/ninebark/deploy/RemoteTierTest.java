@@ -1,6 +1,7 @@
 package ninebark.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -156,6 +157,8 @@ class RemoteTierTest {
   @Test
   void without_its_provider_a_tier_takes_uploads_and_refuses_only_remote_reads() throws Exception {
     offload("old");
+    assertThat(tiers.run("list")).startsWith("1 ").contains("keys backup");
+    var _ = saveKey();
     assertThat(CommandOutput.printed(0, "durability", "--live", "--admin", store.admin()))
         .contains("COLD: one copy, at the provider");
     assertThat(
@@ -171,6 +174,9 @@ class RemoteTierTest {
     link.repair();
     tiers.await("remoteBytes", 2 * LENGTH);
     Waiting.awaitAsserted(StoreTiers.TIMEOUT, () -> tiers.succeed("list"));
+    Waiting.awaitAsserted(
+        StoreTiers.TIMEOUT,
+        () -> assertThatCode(() -> assertHas("old", "old")).doesNotThrowAnyException());
     assertThat(tiers.run("remove", "COLD")).startsWith("1 ").contains("only copy");
     tiers.succeed("drain", "COLD");
     awaitListed("drained");
@@ -232,6 +238,9 @@ class RemoteTierTest {
       tiers.await("remoteBytes", (long) count * LENGTH);
     }
     assertThat(tiers.sum("waitingBytes")).isEqualTo(LENGTH);
+    assertThat(tiers.succeed("check", "COLD"))
+        .as("a lock does not remove a version from the catalog")
+        .contains("3 versions");
 
     offload();
   }
@@ -271,17 +280,30 @@ class RemoteTierTest {
   }
 
   @Test
+  void a_pack_behind_a_delete_marker_is_still_read() throws Exception {
+    atProvider.createBucket(r -> r.bucket(cold));
+    atProvider.putBucketVersioning(
+        r -> r.bucket(cold).versioningConfiguration(c -> c.status("Enabled")));
+    offload("one");
+    stored().stream()
+        .filter(pack -> pack.size() > LENGTH)
+        .forEach(pack -> atProvider.deleteObject(r -> r.bucket(cold).key(pack.key())));
+    assertHas("one", "one");
+  }
+
+  @Test
   void a_deleted_bucket_and_a_rotated_root_key_do_not_stop_a_tier() throws Exception {
     offload("gone");
     s3.deleteObject(r -> r.bucket(BUCKET).key("gone"));
     s3.deleteBucket(r -> r.bucket(BUCKET));
     s3.createBucket(r -> r.bucket(BUCKET));
     offload("old key");
+    var _ = saveKey();
     CommandOutput.printed(0, "keys", "rotate", "--data", "" + tiers.data());
     offload("new key");
     stop();
     start("first", YAML);
-    tiers.succeed("check", "COLD", "--all");
+    assertThat(tiers.succeed("check", "COLD", "--all")).contains("Nothing is pruned");
     assertHas("old key", "old key");
     assertHas("new key", "new key");
   }
@@ -293,6 +315,7 @@ class RemoteTierTest {
     start("first", YAML.replace("0 s}", "0 s, orphan-age: 2 s}"));
     tiers.succeed("add", "GLACIER_IR", "--to", url);
     tiers.await("waitingBytes", 0);
+    var _ = saveKey();
     IntStream.range(4, 10).forEach(i -> s3.deleteObject(r -> r.bucket(BUCKET).key("k" + i)));
     Waiting.awaitAsserted(
         StoreTiers.TIMEOUT,
@@ -315,7 +338,6 @@ class RemoteTierTest {
                 .waitFor())
         .isZero();
     start("first", YAML);
-    offload("late");
     offload("later");
     stop();
     Folders.delete(data);
@@ -323,7 +345,7 @@ class RemoteTierTest {
     start("first", YAML);
     awaitListed("is paused");
     assertThat(tiers.succeed("check", "COLD")).doesNotContain("Pruned");
-    assertThat(restore("--from", url, "--take-over")).startsWith("0 ").contains("2 restored");
+    assertThat(restore("--from", url, "--take-over")).startsWith("0 ").contains("1 restored");
     assertThat(tiers.run("resume", "COLD")).contains("--yes");
     tiers.succeed("resume", "COLD", "--yes");
     assertHas("later", "later");
@@ -338,7 +360,7 @@ class RemoteTierTest {
     assertHas("early", "early");
     assertThat(stored().stream().mapToLong(S3Object::size).sum())
         .as("nothing is uploaded again")
-        .isLessThan(5 * LENGTH);
+        .isLessThan(4 * LENGTH);
     stop();
     start("first", YAML);
     awaitListed("another store has taken over");

@@ -144,7 +144,8 @@ final class StoreGateway {
                     Collections.max(List.of(MIN_TIER_INTERVAL, config.lifecycle().interval())),
                     config.garbageCollection().orphanAge(),
                     workers.transitions::throttle,
-                    workers.isBackgroundLeader),
+                    workers.isBackgroundLeader,
+                    data::isRootKeySaved),
                 meters));
     restores =
         resources.add(

@@ -312,7 +312,9 @@ public final class TransitionWorker {
           var parts = parts(stored, info.length());
           var extents = parts.stream().flatMap(part -> extents(part).stream()).toList();
           if (extents.size() > MAX_EXTENTS) {
-            yield isLeaving ? keepData(new NewLocation.Unchanged()) : movePartByPart(stored);
+            yield isLeaving && !isInOtherTier(extents)
+                ? keepData(new NewLocation.Unchanged())
+                : movePartByPart(stored);
           }
           yield mayStay(extents)
               ? keepData(new NewLocation.Unchanged())
@@ -395,12 +397,18 @@ public final class TransitionWorker {
      * take the data of copies with it.
      */
     private boolean mayStay(List<Extent> extents) throws IOException {
-      if (!isLeaving) {
+      if (!isLeaving || isInOtherTier(extents)) {
         return isStoredAsRequested(extents);
       }
       return holders().stream().noneMatch(VersionExtents.Holder::isShared)
           && (kind.compression().isEmpty()
               || stripes.matchCompression(extents, kind.compression()));
+    }
+
+    /** Such data goes by the disks, because its old tier drops it from its catalog at once. */
+    private boolean isInOtherTier(List<Extent> extents) {
+      return extents.stream()
+          .anyMatch(extent -> extent.isRemote() && !extent.isIn(request.targetClass(info)));
     }
 
     private Result keepData(NewLocation location) throws IOException {

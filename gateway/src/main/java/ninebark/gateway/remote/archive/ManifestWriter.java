@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,31 @@ public final class ManifestWriter {
     if (!packs.isEmpty()) {
       retire(Stream.concat(retired.stream(), packs.stream()).collect(Collectors.toSet()));
     }
+  }
+
+  /** Writes the newest manifest again, as its own successor. */
+  public Manifest repeat() throws IOException {
+    var last = head.orElseThrow();
+    var time = Instant.ofEpochMilli(++sentMillis);
+    var next =
+        new Manifest(
+            last.store(),
+            time,
+            Collections.max(List.of(time, last.finished())),
+            Optional.of(last.time()),
+            last.isComplete(),
+            last.settings(),
+            last.runs(),
+            last.merged(),
+            Map.of(),
+            last.progress(),
+            last.keep());
+    provider.create(
+        new ArchiveNames(cipher).manifest(time),
+        List.of(ArchiveFormat.MANIFEST.seal(cipher, next)),
+        Optional.empty());
+    head = Optional.of(next);
+    return next;
   }
 
   public Optional<Manifest> head() {

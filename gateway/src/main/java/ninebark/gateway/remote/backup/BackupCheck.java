@@ -62,7 +62,7 @@ final class BackupCheck {
   private long versionCount;
   private long readBytes;
   private Duration minimumAge = Duration.ZERO;
-  private boolean isReadOnly;
+  private PartialBackup.Permission permission = () -> true;
 
   BackupCheck(
       Provider provider,
@@ -101,8 +101,8 @@ final class BackupCheck {
     minimumAge = age;
   }
 
-  void setReadOnly(boolean prunesNothing) {
-    isReadOnly = prunesNothing;
+  void pruneOnlyWith(PartialBackup.Permission needed) {
+    permission = needed;
   }
 
   void run(boolean readsAll) throws IOException {
@@ -153,7 +153,7 @@ final class BackupCheck {
     }
     // The retention may have been raised during this check.
     boolean mayPrune =
-        !isReadOnly
+        permission.mayPrune()
             && kept.isIntact()
             && withheld.isEmpty()
             && isKeySaved

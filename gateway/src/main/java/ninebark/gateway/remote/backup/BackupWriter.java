@@ -69,6 +69,19 @@ final class BackupWriter {
     }
   }
 
+  void repeat(BackupPlan plan) throws IOException {
+    var before = state.written(plan);
+    head = Optional.of(manifests().repeat().time());
+    state.save(
+        new BackupState.Written(
+            before.url(),
+            head,
+            before.completeUntil(),
+            before.unreadableCount(),
+            withheld,
+            Optional.empty()));
+  }
+
   /** Returns the writer of the last round. */
   ManifestWriter manifests() {
     return writer.orElseThrow();

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Gatherers;
 import ninebark.gateway.remote.archive.ArchiveSource;
 import ninebark.gateway.remote.archive.ManifestWriter;
@@ -94,17 +95,40 @@ public final class PartialBackup {
   }
 
   /**
+   * Writes a successor of the last manifest. It proves to a later reader that the index knew that
+   * manifest.
+   */
+  public void acknowledge() throws IOException {
+    writer.repeat(plan);
+  }
+
+  /** Is asked at the end of a check, which may take hours. */
+  public interface Permission {
+    boolean mayPrune() throws IOException;
+  }
+
+  /** Returns true if the newest root key was saved at any gateway. */
+  public static boolean isRootKeySaved(Index index, DataCipher cipher, BooleanSupplier isSavedHere)
+      throws IOException {
+    return new BackupState(index, cipher).isRootKeySaved(isSavedHere);
+  }
+
+  /**
    * Checks the archive.
    *
-   * @param minimumAge younger packs are not compacted; empty to neither compact nor prune
+   * @param minimumAge younger packs are not compacted
    */
   public void check(
-      boolean readsAll, Optional<Duration> minimumAge, Transcript transcript, Instant now)
+      boolean readsAll,
+      Duration minimumAge,
+      boolean isRootKeySaved,
+      Permission permission,
+      Transcript transcript,
+      Instant now)
       throws IOException {
-    // Old manifests of a tier are no promise, so an unsaved root key need not keep them.
-    var check = new BackupCheck(provider, state, plan, () -> true, transcript, now);
-    minimumAge.ifPresent(check::setMinimumAge);
-    check.setReadOnly(minimumAge.isEmpty());
+    var check = new BackupCheck(provider, state, plan, () -> isRootKeySaved, transcript, now);
+    check.setMinimumAge(minimumAge);
+    check.pruneOnlyWith(permission);
     check.run(readsAll);
   }
 }

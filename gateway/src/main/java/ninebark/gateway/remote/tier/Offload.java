@@ -24,6 +24,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionId;
@@ -44,6 +45,9 @@ final class Offload {
 
   /** The tier for which this works. */
   interface Host {
+    /** Returns false if a version with this lock must stay on the disks too. */
+    boolean takes(ObjectLock lock);
+
     /** Waits until this many bytes may be moved. */
     void throttle(long bytes) throws IOException;
 
@@ -66,6 +70,9 @@ final class Offload {
   private final Host host;
   private final Set<StripeId> damaged = new HashSet<>();
   private boolean isComplete = true;
+
+  /** The lock of the last version in the catalog, whose parts may follow. */
+  private ObjectLock lock = ObjectLock.NONE;
 
   Offload(String tier, Index index, Archive archive, Host host) {
     this.tier = tier;
@@ -107,8 +114,11 @@ final class Offload {
       if (entry.isEmpty()) {
         break;
       }
+      if (entry.get().item() instanceof Item.Version(var info, _)) {
+        lock = info.lock();
+      }
       for (var member : entry.get().item().members()) {
-        if (member.stripe().isPresent()) {
+        if (member.stripe().isPresent() && host.takes(lock)) {
           var version =
               new Query.VersionName(
                   new ObjectKey(entry.get().key().key()), versionOf(entry.get().item()));

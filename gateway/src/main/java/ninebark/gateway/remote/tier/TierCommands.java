@@ -125,13 +125,15 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
           isClaimed(provider, old.name(), old.epoch()),
           exists + ", and " + settings.url() + " does not have its data");
     }
+    // The provider may have taken long.
+    var now = notRemoving(tiers.require(old.name()));
     tiers.save(
         new Tier(
-            settings.or(old.settings()),
-            old.takesLocked() || isLocal,
-            old.epoch(),
-            old.stage(),
-            old.confirmed(),
+            settings.or(now.settings()),
+            now.takesLocked() || isLocal,
+            now.epoch(),
+            now.stage(),
+            now.confirmed(),
             tiers.clock.instant()));
   }
 

@@ -3,10 +3,14 @@ package ninebark.gateway.remote.tier;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import ninebark.gateway.remote.archive.Archive;
+import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.archive.ManifestWriter;
 import ninebark.gateway.remote.backup.PartialBackup;
@@ -15,15 +19,23 @@ import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.remote.provider.S3Provider;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
-import ninebark.storagenode.units.Amounts;
+import ninebark.metadata.ReferencePosition;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.StripeId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The work on one tier's folder at its provider. Threads: one. */
 final class TierFolder implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TierFolder.class);
+
+  private static final int MAX_DOUBLINGS = 10;
+  private static final int PAGE = 1_000;
+  private static final String DAMAGE =
+      "the provider returns other bytes than it got; that data stays where it was";
 
   private final Tiers tiers;
   private final TierWorker.Setup setup;
@@ -44,19 +56,21 @@ final class TierFolder implements AutoCloseable {
 
   private boolean isCompared;
 
+  /**
+   * The number of consecutive rounds with damaged packs. Each doubles the pause, because it repeats
+   * their upload.
+   */
+  private int damageCount;
+
+  private Deadline retry = Deadline.after(Duration.ZERO);
+
   TierFolder(Tiers tiers, Tier tier, TierWorker.Setup setup) throws IOException {
     this.tiers = tiers;
     this.tier = tier;
     this.setup = setup;
     provider = new S3Provider(tier.access(), S3Provider.TIMEOUT, tier.settings().providerClass());
     var source =
-        setup
-            .source()
-            .ofTier(
-                tier.name(),
-                info ->
-                    info.encodingClass().equals(tier.name())
-                        && tier.takes(info.lock(), tiers.clock.instant()));
+        setup.source().ofTier(tier.name(), info -> info.encodingClass().equals(tier.name()));
     backup = new PartialBackup(source, tiers.cipher, tier.access(), provider, setup.keep());
   }
 
@@ -66,23 +80,29 @@ final class TierFolder implements AutoCloseable {
 
   /** Returns the time of the newest manifest. */
   static Instant newestTime(Archive archive) throws IOException {
-    var moments = archive.moments();
+    var moments = archive.manifests().navigableKeySet();
     return moments.isEmpty() ? Instant.EPOCH : moments.getLast();
   }
 
   /**
    * Returns false if the index is older than the folder, as after a recovery. A crash leaves only
-   * one manifest that the index does not know.
+   * one manifest that the index does not know, and no data leaves the disks before its manifest has
+   * a successor.
    */
   private boolean isConfirmed() throws IOException {
     var archive = archive();
-    var newest = archive.newest(archive.moments(), _ -> {});
-    var head = TierStatus.progress(tiers, tier).head().orElse(Instant.EPOCH);
+    var newest = newestTime(archive);
+    var known =
+        Collections.max(
+            List.of(
+                TierStatus.progress(tiers, tier).head().orElse(Instant.EPOCH),
+                tier.confirmed().orElse(Instant.EPOCH)));
     return tier.confirmed().isPresent()
-        && newest
-            .flatMap(Manifest::previous)
-            .filter(time -> time.isAfter(head) && time.isAfter(tier.confirmed().get()))
-            .isEmpty();
+        && (!newest.isAfter(known)
+            || archive
+                .manifest(newest, _ -> {})
+                .filter(found -> found.previous().filter(known::isBefore).isEmpty())
+                .isPresent());
   }
 
   private boolean isUnchanged() throws IOException {
@@ -93,13 +113,20 @@ final class TierFolder implements AutoCloseable {
   /** Uploads changes, then frees their shards. Returns true if more is waiting. */
   boolean upload(Semaphore memory) throws IOException, InterruptedException {
     FolderClaim.requireNewest(provider, tier);
+    if (retry.left().isPositive()) {
+      throw new IOException(DAMAGE);
+    }
     if (!isCompared) {
       var confirmed =
           isConfirmed() ? Optional.of(newestTime(archive())) : Optional.<Instant>empty();
       if (!isUnchanged()) {
         return false;
       }
-      tiers.save(tier.withConfirmed(confirmed));
+      // A needless write could overwrite a simultaneous command.
+      var head = TierStatus.progress(tiers, tier).head();
+      if (confirmed.isEmpty() || !(confirmed.equals(head) || confirmed.equals(tier.confirmed()))) {
+        tiers.save(tier.withConfirmed(confirmed));
+      }
       if (confirmed.isEmpty()) {
         LOG.warn(
             "tier {}: is newer than the index, and is paused; see 'ninebark tier list'",
@@ -125,6 +152,13 @@ final class TierFolder implements AutoCloseable {
             tiers.index,
             archive(),
             new Offload.Host() {
+              private boolean isAcknowledged;
+
+              @Override
+              public boolean takes(ObjectLock lock) {
+                return tier.takes(lock, tiers.clock.instant());
+              }
+
               @Override
               public void throttle(long bytes) throws IOException {
                 setup.throttle().await(bytes);
@@ -132,7 +166,12 @@ final class TierFolder implements AutoCloseable {
 
               @Override
               public boolean mayMove() throws IOException {
-                return isUnchanged();
+                if (!isAcknowledged && isUnchanged()) {
+                  FolderClaim.requireNewest(provider, tier);
+                  backup.acknowledge();
+                  isAcknowledged = true;
+                }
+                return isAcknowledged && isUnchanged();
               }
 
               @Override
@@ -155,22 +194,49 @@ final class TierFolder implements AutoCloseable {
       offloaded = List.copyOf(runs);
     }
     writer.retireAlso(offload.damaged());
-    if (!offload.damaged().isEmpty()) {
-      throw new IOException(
-          "the provider returns other bytes than it got for "
-              + Amounts.count(offload.damaged().size(), "pack")
-              + "; that data stays where it was");
+    damageCount = offload.damaged().isEmpty() ? 0 : Math.min(damageCount + 1, MAX_DOUBLINGS);
+    if (damageCount > 0) {
+      retry = Deadline.after(setup.interval().multipliedBy(1L << damageCount));
+      throw new IOException(DAMAGE);
     }
   }
 
   void check(boolean readsAll, Transcript transcript) throws IOException {
-    FolderClaim.requireNewest(provider, tier);
-    var minimumAge = Duration.ofSeconds(tier.settings().minimumAgeSeconds().orElse(0L));
+    if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
+      transcript.problem(
+          "the claim of this store is missing or changed, so no store can take the tier over: drain it");
+    }
+    checkReferences(transcript);
     backup.check(
         readsAll,
-        tier.isWritable() && isConfirmed() ? Optional.of(minimumAge) : Optional.empty(),
+        Duration.ofSeconds(tier.settings().minimumAgeSeconds().orElse(0L)),
+        setup.isRootKeySaved(tiers),
+        () ->
+            tiers.require(tier.name()).isWritable()
+                && FolderClaim.newestEpoch(provider) == tier.epoch()
+                && isConfirmed(),
         transcript,
         tiers.clock.instant());
+  }
+
+  /**
+   * Looks for the packs that the index references. After a recovery, those may differ from the
+   * catalog's.
+   */
+  private void checkReferences(Transcript transcript) throws IOException {
+    var missing = new HashSet<StripeId>();
+    for (var from = Optional.of(ReferencePosition.START); from.isPresent(); ) {
+      var page = tiers.index.query(new Query.ListReferences(from.get(), PAGE));
+      page.references().stream()
+          .flatMap(row -> row.extents().stream())
+          .filter(extent -> extent.isIn(tier.name()))
+          .forEach(extent -> missing.add(extent.stripe()));
+      from = page.resumeFrom();
+    }
+    archive().packs(_ -> true).keySet().forEach(missing::remove);
+    for (var pack : PartialBackup.referenced(tiers.index, missing)) {
+      transcript.problem(ArchiveFormat.name(pack) + ": is missing, and the index references it");
+    }
   }
 
   /**
@@ -197,23 +263,32 @@ final class TierFolder implements AutoCloseable {
           tier.access());
       return true;
     }
+    for (var pack : packs.entrySet()) {
+      // A former leader may have sent a late command.
+      if (!PartialBackup.referenced(tiers.index, Set.of(pack.getKey())).isEmpty()
+          || !delete(pack.getValue())) {
+        return false;
+      }
+    }
     for (var some :
-        List.of(
-            archive.manifests().values(),
-            packs.values(),
-            provider.list(FolderClaim.PREFIX).reversed())) {
+        List.of(archive.manifests().values(), provider.list(FolderClaim.PREFIX).reversed())) {
       for (var object : some) {
-        if (!isUnchanged()) {
+        if (!delete(object)) {
           return false;
-        }
-        if (!provider.delete(object)) {
-          throw new IOException(
-              "%s: may not be deleted. To leave it: ninebark tier remove %s --keep-folder"
-                  .formatted(object.name(), tier.name()));
         }
       }
     }
     return true;
+  }
+
+  private boolean delete(Provider.Listed object) throws IOException {
+    boolean mayDelete = isUnchanged();
+    if (mayDelete && !provider.delete(object)) {
+      throw new IOException(
+          "%s: may not be deleted. To leave it: ninebark tier remove %s --keep-folder"
+              .formatted(object.name(), tier.name()));
+    }
+    return mayDelete;
   }
 
   @Override

@@ -29,6 +29,12 @@ final class TierReader implements AutoCloseable {
   /** After a failure, the reads that were waiting fail at once for so long. */
   private static final Duration OFFLINE_TIME = Duration.ofSeconds(1);
 
+  /**
+   * Background reads fail at once for this multiple of a failure's duration, so that a backup goes
+   * on with other data.
+   */
+  private static final int BACKGROUND_REST_FACTOR = 3;
+
   final ProviderAccess access;
   private final String name;
   private final Provider provider;
@@ -39,6 +45,7 @@ final class TierReader implements AutoCloseable {
   private Archive archive;
 
   private volatile Optional<Deadline> offline = Optional.empty();
+  private volatile Deadline backgroundRetry = Deadline.after(Duration.ZERO);
 
   private interface Read {
     byte[] run() throws IOException;
@@ -55,6 +62,7 @@ final class TierReader implements AutoCloseable {
   byte[] read(Extent extent, int from, int length) throws IOException {
     var pack = ArchiveFormat.name(extent.stripe());
     return attempt(
+        extent,
         () -> {
           var bytes = provider.read(pack, (long) extent.offset() + from, length);
           if (bytes.length < length) {
@@ -67,22 +75,48 @@ final class TierReader implements AutoCloseable {
   byte[] readVerified(Extent extent) throws IOException {
     sequential.lock();
     try {
-      return attempt(() -> archive.read(PackRange.of(extent)));
-    } catch (UnreadableException failure) {
-      // Bytes that were read ahead may be garbled too.
-      archive = new Archive(provider, cipher);
-      throw failure;
+      if (!isOnline() && backgroundRetry.left().isPositive()) {
+        throw new UnreadableException("tier " + name + ": its provider is offline");
+      }
+      return attempt(
+          extent,
+          () -> {
+            try {
+              return archive.read(PackRange.of(extent));
+            } catch (DamagedObjectException damaged) {
+              // Bytes that were read ahead may be garbled too.
+              archive = new Archive(provider, cipher);
+              throw damaged;
+            }
+          });
     } finally {
       sequential.unlock();
     }
   }
 
-  private byte[] attempt(Read read) throws IOException {
+  /**
+   * Retries with the first version of a pack that was deleted or overwritten in a bucket with
+   * versioning.
+   */
+  private byte[] readOriginal(Extent extent, Read read) throws IOException {
+    try {
+      return read.run();
+    } catch (DamagedObjectException damaged) {
+      if (provider.list(ArchiveFormat.name(extent.stripe())).stream()
+          .noneMatch(Provider.Listed::isHidden)) {
+        throw damaged;
+      }
+      return read.run();
+    }
+  }
+
+  private byte[] attempt(Extent extent, Read read) throws IOException {
+    long began = System.nanoTime();
     if (offline.filter(until -> until.left().isPositive()).isPresent()) {
       throw new UnreadableException("tier " + name + ": its provider is offline");
     }
     try {
-      var bytes = read.run();
+      var bytes = readOriginal(extent, read);
       offline = Optional.empty();
       return bytes;
     } catch (DamagedObjectException lost) {
@@ -96,6 +130,8 @@ final class TierReader implements AutoCloseable {
         LOG.warn("tier {}: cannot be read: {}", name, Failures.describe(failure));
       }
       offline = Optional.of(Deadline.after(OFFLINE_TIME));
+      backgroundRetry =
+          Deadline.after(Duration.ofNanos(BACKGROUND_REST_FACTOR * (System.nanoTime() - began)));
       throw new UnreadableException("tier " + name + ": its provider is offline", failure);
     }
   }

@@ -52,7 +52,7 @@ public record TierStatus(
     }
   }
 
-  static TierStatus of(Tiers tiers, Tier tier) throws IOException {
+  static TierStatus of(Tiers tiers, Tier tier, boolean isRootKeySaved) throws IOException {
     var progress = progress(tiers, tier);
     var now = tiers.clock.instant();
     var problems = new ArrayList<String>();
@@ -61,6 +61,10 @@ public record TierStatus(
       problems.add(
           "is paused, because it may have versions that this store lacks: run 'ninebark restore --from %s --take-over' until it succeeds, then 'ninebark tier resume %s'"
               .formatted(tier.access(), tier.name()));
+    }
+    if (!isRootKeySaved) {
+      problems.add(
+          "needs the newest root key, which is not saved; nothing is pruned until you run 'ninebark keys backup FILE'");
     }
     var complete = progress.completeUntil().filter(tier.changed()::isBefore).orElse(tier.changed());
     if (tier.isWritable() && complete.plus(LATE).isBefore(now)) {

@@ -14,6 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import ninebark.gateway.remote.archive.ArchiveSource;
 import ninebark.gateway.remote.backup.Job;
+import ninebark.gateway.remote.backup.PartialBackup;
 import ninebark.gateway.remote.backup.Transcript;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -47,7 +48,12 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
       Duration interval,
       Duration keep,
       Packs.Throttle throttle,
-      BooleanSupplier isBackgroundLeader) {}
+      BooleanSupplier isBackgroundLeader,
+      BooleanSupplier isRootKeySavedHere) {
+    boolean isRootKeySaved(Tiers tiers) throws IOException {
+      return PartialBackup.isRootKeySaved(tiers.index, tiers.cipher, isRootKeySavedHere);
+    }
+  }
 
   private final Tiers tiers;
   private final Setup setup;
@@ -195,7 +201,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
     try {
       var all = new ArrayList<TierStatus>();
       for (var tier : tiers.all()) {
-        all.add(TierStatus.of(tiers, tier));
+        all.add(TierStatus.of(tiers, tier, setup.isRootKeySaved(tiers)));
       }
       lastStatus = all;
       return all;
