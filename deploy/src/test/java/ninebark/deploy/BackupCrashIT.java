@@ -305,7 +305,10 @@ class BackupCrashIT {
     var before = listing();
 
     loseStore();
-    assertThat(killAtEach("PUT .*|GET .*/packs/.*", () -> restore("--take-over"))).isPositive();
+    assertThat(
+            killAtEach(
+                "PUT .*|GET .*/packs/.*", () -> restore("--tier", storageClass, "--take-over")))
+        .isPositive();
     assertThat(tier("resume", storageClass, "--yes")).startsWith("0 ");
     assertEqualTo(before);
     assertThat(killAtEach("GET .*/packs/.*", this::drain)).isPositive();
@@ -320,7 +323,7 @@ class BackupCrashIT {
 
     measure("to the tier", this::offload);
     loseStore();
-    measure("take-over", () -> restore("--take-over"));
+    measure("take-over", () -> restore("--tier", storageClass, "--take-over"));
     measure("back to the disks", this::drain);
     minio.close();
     assertEqualTo(before);

@@ -494,7 +494,14 @@ class CopyTableTest {
     var tiers = new StoreTiers(first.data, environment());
     provider.link.stallAfter(STALL_BYTES);
     classes.forEach(
-        name -> tiers.succeed("add", name, "--to", provider.link.address() + "/tiers/" + name));
+        name ->
+            tiers.succeed(
+                "add",
+                name,
+                "--take-locked",
+                "true",
+                "--to",
+                provider.link.address() + "/tiers/" + name));
     Await.await(TIMEOUT, provider.link::hasStalled);
     provider.link.cut();
     provider.link.repair();
@@ -509,6 +516,8 @@ class CopyTableTest {
           List.of(
               "--from",
               provider.link.address() + "/tiers/" + name,
+              "--tier",
+              name,
               "--take-over",
               "--key",
               key,

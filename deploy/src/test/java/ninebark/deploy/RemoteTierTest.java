@@ -219,17 +219,26 @@ class RemoteTierTest {
   }
 
   @Test
-  void a_tier_of_the_root_access_key_gets_no_locked_version() throws Exception {
+  void locked_versions_leave_the_disks_only_if_the_local_operator_allows_it() throws Exception {
     s3.createBucket(r -> r.bucket("locked").objectLockEnabledForBucket(true));
     var root = new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
-    var _ =
-        new AdminClient(URI.create("http://" + store.admin()), Optional.empty(), () -> root)
-            .sendSecrets(
-                "/tiers/add",
-                Map.of(),
-                AdminJson.write(
-                    TierAdmin.Settings.of("COLD", url, root.accessKeyId(), root.secret())),
-                StoreTiers.TIMEOUT);
+    var settings =
+        new TierAdmin.Settings(
+            "COLD",
+            url,
+            root.accessKeyId(),
+            root.secret(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(true));
+    assertThatThrownBy(
+            () ->
+                new AdminClient(URI.create("http://" + store.admin()), Optional.empty(), () -> root)
+                    .sendSecrets(
+                        "/tiers/add", Map.of(), AdminJson.write(settings), StoreTiers.TIMEOUT))
+        .hasMessageContaining("no access key may");
+    offload();
     s3.putObject(
         r -> r.bucket("locked").key("held").storageClass("COLD").objectLockLegalHoldStatus("ON"),
         RequestBody.fromBytes(content("held")));
@@ -242,7 +251,8 @@ class RemoteTierTest {
         .as("a lock does not remove a version from the catalog")
         .contains("3 versions");
 
-    offload();
+    tiers.succeed("add", "COLD", "--to", url, "--take-locked", "true");
+    tiers.await("waitingBytes", 0);
   }
 
   @Test
@@ -259,6 +269,11 @@ class RemoteTierTest {
     assertThat(tiers.run("add", "OTHER", "--to", url + "-backup"))
         .startsWith("1 ")
         .contains("has a backup");
+    assertThat(restore("--from", url))
+        .as("a tier does not pass as a backup")
+        .startsWith("1 ")
+        .contains("--tier");
+    assertThat(restore("--from", url, "--tier", "OTHER")).startsWith("1 ");
     assertThat(tiers.run("add", "OTHER", "--to", url)).startsWith("1 ").contains("another tier");
     stored().stream()
         .filter(pack -> pack.size() > LENGTH)
@@ -345,7 +360,9 @@ class RemoteTierTest {
     start("first", YAML);
     awaitListed("is paused");
     assertThat(tiers.succeed("check", "COLD")).doesNotContain("Pruned");
-    assertThat(restore("--from", url, "--take-over")).startsWith("0 ").contains("1 restored");
+    assertThat(restore("--from", url, "--tier", "COLD", "--take-over"))
+        .startsWith("0 ")
+        .contains("1 restored");
     assertThat(tiers.run("resume", "COLD")).contains("--yes");
     tiers.succeed("resume", "COLD", "--yes");
     assertHas("later", "later");
@@ -353,7 +370,8 @@ class RemoteTierTest {
 
     start("second", YAML);
     assertThat(tiers.run("add", "COLD", "--to", url)).startsWith("1 ").contains("--take-over");
-    assertThat(restore("--from", url, "--key", key, "--take-over")).startsWith("0 ");
+    assertThat(restore("--from", url, "--key", key, "--tier", "COLD", "--take-over"))
+        .startsWith("0 ");
     tiers.succeed("resume", "COLD", "--yes");
     offload("new");
     tiers.succeed("check", "COLD", "--all");

@@ -94,7 +94,8 @@ public final class ArchiveCommand extends CommandGroup {
   private void read(Choice choice, BiConsumer<ArchiveFiles, ArchiveFiles.CurrentObject> visitor)
       throws IOException {
     try (var provider = new S3Provider(choice.archive.access(environment))) {
-      var archive = new Archive(provider, new DataCipher(choice.archive.rootKey()));
+      var archive =
+          new Archive(provider, new DataCipher(choice.archive.rootKey()), choice.archive.tier());
       var files =
           new ArchiveFiles(
               archive, ArchiveOptions.scope(choice.objects, choice.time), this::problem);

@@ -47,6 +47,16 @@ public final class ArchiveOptions {
       description = "The saved root key. A restore into the store that made the backup needs none.")
   private Optional<Path> key = Optional.empty();
 
+  @Option(
+      names = "--tier",
+      paramLabel = "NAME",
+      description = "Read the remote tier of this name instead of a backup.")
+  private Optional<String> tier = Optional.empty();
+
+  public Optional<String> tier() {
+    return tier;
+  }
+
   public boolean isPresent() {
     return from.isPresent();
   }
@@ -109,6 +119,7 @@ public final class ArchiveOptions {
             scope,
             versions.stream().map(each -> HexFormat.of().formatHex(each.key())).toList(),
             overwrites,
+            tier,
             takesOver);
     var _ =
         server.sendSecrets(BackupEndpoints.RESTORE, Map.of(), AdminJson.write(request), TIMEOUT);

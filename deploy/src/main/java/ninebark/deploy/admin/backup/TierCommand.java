@@ -82,6 +82,13 @@ public final class TierCommand extends CommandGroup {
               description =
                   "Price of a TB for a month, for 'ninebark classes' and 'lifecycle preview'.")
           Optional<String> price,
+      @Option(
+              names = "--take-locked",
+              arity = "1",
+              paramLabel = "true|false",
+              description =
+                  "Erase locked versions from the disks too. The provider's key can then destroy them (default: as before, at first false).")
+          Optional<Boolean> takesLocked,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var access = ArchiveOptions.access(to, environment, profile, "--to-profile");
@@ -94,7 +101,8 @@ public final class TierCommand extends CommandGroup {
                 access.secret(),
                 providerClass,
                 minimumAge.map(this::seconds),
-                price));
+                price,
+                takesLocked));
     return server.print(
         admin -> admin.sendSecrets(TierEndpoints.ADD, Map.of(), body, ArchiveOptions.TIMEOUT),
         TiersView.class,

@@ -53,10 +53,10 @@ record TiersView(List<TierStatus> tiers, Map<String, TierAdmin.Usage> usage) {
           tier.checked().map(time -> Amounts.span(time, Instant.now()) + " ago").orElse("-"),
           tier.url());
       tier.problems().forEach(problem -> notes.append(tier.name() + " " + problem + "\n"));
-      if (!tier.takesLocked()) {
+      if (!tier.takesLocked() && tier.stage() == Tier.Stage.ACTIVE && used.waitingBytes() > 0) {
         notes.append(
             tier.name()
-                + " takes no locked versions until 'ninebark tier add' is repeated on the server's machine.\n");
+                + ": new data leaves soon, shared data after a day; locked versions stay on the disks.\n");
       }
     }
     return table.text() + (notes.isEmpty() ? "" : "\n" + notes);

@@ -88,7 +88,7 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--take-over",
       description =
-          "With --from and a remote tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so.")
+          "With --tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so.")
   private boolean takesOver;
 
   @Mixin private ArchiveOptions backup;
@@ -110,12 +110,14 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (backup.tier().isPresent() ? !backup.isPresent() : takesOver) {
+      throw invalid("expected --from with the address of a remote tier, and --tier with its name");
+    }
     if (backup.isPresent()) {
       return restoreBackup();
     }
-    if (overwrite || takesOver) {
-      throw invalid(
-          (overwrite ? "--overwrite" : "--take-over") + ": expected --from with a backup");
+    if (overwrite) {
+      throw invalid("--overwrite: expected --from with a backup");
     }
     if (time.isEmpty()) {
       throw invalid("expected --at with a moment, or --from with a backup");

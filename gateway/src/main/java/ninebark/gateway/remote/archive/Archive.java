@@ -42,6 +42,7 @@ public final class Archive {
 
   private final Provider provider;
   private final DataCipher cipher;
+  private final DataCipher manifestKey;
   private final ArchiveNames names;
 
   /** The last listing, which has the full names. */
@@ -57,10 +58,21 @@ public final class Archive {
     }
   }
 
+  /** Opens a backup. */
   public Archive(Provider provider, DataCipher cipher) {
+    this(provider, cipher, Optional.empty());
+  }
+
+  /**
+   * Opens the archive of a tier, or else a backup. Names and manifests of each tier have keys of
+   * their own. Otherwise a tier's manifest, copied into a backup, would pass as a moment without
+   * most objects.
+   */
+  public Archive(Provider provider, DataCipher cipher, Optional<String> tier) {
+    manifestKey = tier.map(name -> ArchiveFormat.keyOf(cipher, "tier " + name)).orElse(cipher);
     this.provider = provider;
     this.cipher = cipher;
-    names = new ArchiveNames(cipher);
+    names = new ArchiveNames(manifestKey);
   }
 
   public Provider provider() {
@@ -69,6 +81,13 @@ public final class Archive {
 
   public DataCipher cipher() {
     return cipher;
+  }
+
+  /** Uploads a manifest, and returns its name. */
+  String create(Manifest manifest, Optional<Instant> lockedUntil) throws IOException {
+    var name = names.manifest(manifest.time());
+    provider.create(name, List.of(ArchiveFormat.MANIFEST.seal(manifestKey, manifest)), lockedUntil);
+    return name;
   }
 
   ArchiveNames names() {
@@ -169,7 +188,7 @@ public final class Archive {
     try {
       var manifest =
           ArchiveFormat.MANIFEST.open(
-              cipher, name, provider.read(name, 0, Provider.MAX_READ_BYTES));
+              manifestKey, name, provider.read(name, 0, Provider.MAX_READ_BYTES));
       if (manifest.time().equals(time)) {
         return Optional.of(manifest);
       }
@@ -211,7 +230,7 @@ public final class Archive {
             .orElseThrow(
                 () ->
                     new IOException(
-                        "found no manifest that this root key can read; name the saved key with --key"));
+                        "found no manifest that this root key can read; name the saved key with --key, and a remote tier with --tier"));
     if (found.finished().isAfter(until)) {
       // It may have the very changes that the operator wants to undo.
       return at(Optional.of(found.time().minusMillis(1)), problems);

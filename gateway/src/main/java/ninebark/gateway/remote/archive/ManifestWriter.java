@@ -100,10 +100,7 @@ public final class ManifestWriter {
             Map.of(),
             last.progress(),
             last.keep());
-    provider.create(
-        new ArchiveNames(cipher).manifest(time),
-        List.of(ArchiveFormat.MANIFEST.seal(cipher, next)),
-        Optional.empty());
+    var _ = new Archive(provider, cipher, source.tier()).create(next, Optional.empty());
     head = Optional.of(next);
     return next;
   }
@@ -177,7 +174,7 @@ public final class ManifestWriter {
 
   /** The work for one manifest. */
   private final class Round {
-    private final Archive archive = new Archive(provider, cipher);
+    private final Archive archive = new Archive(provider, cipher, source.tier());
     private final List<Manifest.Run> runs =
         new ArrayList<>(head.map(Manifest::runs).orElse(List.of()));
     private final Map<Long, BucketProgress> progress = new HashMap<>();
@@ -249,9 +246,8 @@ public final class ManifestWriter {
                               && last.time().plus(IDLE_INTERVAL).isAfter(time))
                   .isPresent();
       if (!isIdle) {
-        var name = archive.names().manifest(time);
         sentMillis = time.toEpochMilli();
-        provider.create(name, List.of(ArchiveFormat.MANIFEST.seal(cipher, next)), lockedUntil);
+        var name = archive.create(next, lockedUntil);
         head =
             Optional.of(
                 archive

@@ -72,7 +72,7 @@ final class BackupCheck {
       Transcript transcript,
       Instant now)
       throws IOException {
-    this.archive = new Archive(provider, state.cipher());
+    this.archive = new Archive(provider, state.cipher(), state.tier());
     this.state = state;
     this.plan = plan;
     this.isRootKeySavedHere = isRootKeySavedHere;

@@ -22,7 +22,7 @@ import ninebark.storagenode.record.RecordCodec;
  * The state of the backup in the index, so that each gateway can show and continue it. Threads:
  * safe.
  */
-record BackupState(Index index, DataCipher cipher, String rowPrefix) {
+record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
   private static final Row<Written> WRITTEN = Row.of("backup/written", Written.class);
   private static final Row<Checked> CHECKED = Row.of("backup/checked", Checked.class);
@@ -88,7 +88,11 @@ record BackupState(Index index, DataCipher cipher, String rowPrefix) {
       long storedBytes) {}
 
   BackupState(Index index, DataCipher cipher) {
-    this(index, cipher, "");
+    this(index, cipher, Optional.empty());
+  }
+
+  private String name(Row<?> row) {
+    return tier.map(PartialBackup::rows).orElse("") + row.name;
   }
 
   Optional<BackupPlan> plan() throws IOException {
@@ -149,7 +153,7 @@ record BackupState(Index index, DataCipher cipher, String rowPrefix) {
   }
 
   private <T> Optional<T> read(Row<T> row) throws IOException {
-    var found = index.query(new Query.ListReports(rowPrefix + row.name));
+    var found = index.query(new Query.ListReports(name(row)));
     return found.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -158,6 +162,6 @@ record BackupState(Index index, DataCipher cipher, String rowPrefix) {
 
   private <T> void write(Row<T> row, T value) throws IOException {
     var text = Base64.getEncoder().encodeToString(row.format.seal(cipher, value));
-    var _ = index.submit(new Command.SaveReport(new Report(rowPrefix + row.name, text)));
+    var _ = index.submit(new Command.SaveReport(new Report(name(row), text)));
   }
 }

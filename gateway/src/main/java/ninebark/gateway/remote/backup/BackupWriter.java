@@ -88,7 +88,7 @@ final class BackupWriter {
   }
 
   private void open(BackupState.Written before) throws IOException {
-    var archive = new Archive(provider, state.cipher());
+    var archive = new Archive(provider, state.cipher(), state.tier());
     var newest =
         archive
             .newest(archive.manifests().navigableKeySet(), LOG::warn)

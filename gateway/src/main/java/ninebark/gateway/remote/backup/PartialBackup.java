@@ -54,7 +54,7 @@ public final class PartialBackup {
       Provider provider,
       Duration keep) {
     this.provider = provider;
-    state = new BackupState(source.index(), cipher, rows(source.tier().orElseThrow()));
+    state = new BackupState(source.index(), cipher, source.tier());
     plan = new BackupPlan(access, keep, false, Instant.EPOCH);
     writer = new BackupWriter(source, state, provider);
   }
@@ -66,7 +66,7 @@ public final class PartialBackup {
 
   public static Progress progress(
       Index index, DataCipher cipher, String tier, ProviderAccess access) throws IOException {
-    var state = new BackupState(index, cipher, rows(tier));
+    var state = new BackupState(index, cipher, Optional.of(tier));
     var plan = new BackupPlan(access, Duration.ZERO, false, Instant.EPOCH);
     var written = state.written(plan);
     var checked = state.checked(plan);

@@ -2,6 +2,7 @@ package ninebark.gateway.remote.backup;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import ninebark.gateway.remote.provider.ProviderAccess;
 
 /**
@@ -10,6 +11,7 @@ import ninebark.gateway.remote.provider.ProviderAccess;
  * @param rootKey the versions of the saved root key in hexadecimal; empty to use this store's key
  * @param overwrites true to replace objects without a version id, settings and identities that
  *     differ
+ * @param tier empty for a backup
  * @param takesOver true if the archive is a remote tier whose data stays at its provider
  */
 public record RestoreRequest(
@@ -17,10 +19,11 @@ public record RestoreRequest(
     RestoreScope scope,
     List<String> rootKey,
     boolean overwrites,
+    Optional<String> tier,
     boolean takesOver) {
   public RestoreRequest(
       ProviderAccess from, RestoreScope scope, List<String> rootKey, boolean overwrites) {
-    this(from, scope, rootKey, overwrites, false);
+    this(from, scope, rootKey, overwrites, Optional.empty(), false);
   }
 
   /** Omits the secrets. */

@@ -26,7 +26,6 @@ public record RestoreTarget(
     TakeOver tiers) {
   /** Makes the archive of a remote tier a paused tier of this store. */
   public interface TakeOver {
-    /** Returns the name of the tier. */
-    String takeOver(ProviderAccess access, Provider provider) throws IOException;
+    void takeOver(String name, ProviderAccess access, Provider provider) throws IOException;
   }
 }

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -43,7 +42,8 @@ final class StoreRestore {
             provider,
             savedKey.isEmpty()
                 ? target.cipher()
-                : new DataCipher(new RootKeys("--key", savedKey, _ -> {})));
+                : new DataCipher(new RootKeys("--key", savedKey, _ -> {})),
+            request.tier());
   }
 
   void run() throws IOException, InterruptedException {
@@ -54,10 +54,10 @@ final class StoreRestore {
     var buckets = scope.select(settings);
     var identities = target.identities().withPostponedDeletions(archive.identities(settings));
     adoptRootKey();
-    var tier =
-        request.takesOver()
-            ? Optional.of(target.tiers().takeOver(request.from(), archive.provider()))
-            : Optional.<String>empty();
+    var tier = request.tier().filter(_ -> request.takesOver());
+    if (tier.isPresent()) {
+      target.tiers().takeOver(tier.get(), request.from(), archive.provider());
+    }
     if (scope.bucket().isEmpty()) {
       restoreIdentities(identities);
       var state = new BackupState(target.index(), target.cipher());

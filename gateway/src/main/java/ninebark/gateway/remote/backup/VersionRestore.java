@@ -299,7 +299,9 @@ final class VersionRestore {
     }
     if (missingClasses.add(name)) {
       transcript.problem(
-          "storage class " + name + ": is not available here, so its versions become STANDARD");
+          "storage class "
+              + name
+              + ": is not available here, so its versions become STANDARD; to keep it, restore into a store that has it");
     }
     return StorageClasses.STANDARD;
   }

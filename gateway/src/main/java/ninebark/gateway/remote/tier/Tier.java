@@ -9,8 +9,6 @@ import ninebark.metadata.ObjectLock;
 /**
  * A remote tier, as the index stores it.
  *
- * @param takesLocked false if it was added over the network. A stolen access key must not move
- *     locked versions to a provider where the thief can delete them
  * @param epoch of this store's {@link FolderClaim}
  * @param confirmed the newest manifest that the index is known to have caught up with; empty after
  *     a recovery, when the provider may have versions that the index lacks
@@ -18,7 +16,6 @@ import ninebark.metadata.ObjectLock;
  */
 public record Tier(
     TierAdmin.Settings settings,
-    boolean takesLocked,
     int epoch,
     Stage stage,
     Optional<Instant> confirmed,
@@ -45,9 +42,13 @@ public record Tier(
     return new ProviderAccess(settings.url(), settings.accessKeyId(), settings.secret());
   }
 
+  boolean takesLocked() {
+    return settings.takesLocked().orElse(false);
+  }
+
   boolean takes(ObjectLock lock, Instant now) {
     return stage == Stage.ACTIVE
-        && (takesLocked
+        && (takesLocked()
             || !(lock.legalHold()
                 || lock.retention().filter(kept -> kept.until().isAfter(now)).isPresent()));
   }
@@ -58,20 +59,15 @@ public record Tier(
   }
 
   Tier withStage(Stage next, Instant now) {
-    return new Tier(settings, takesLocked, epoch, next, confirmed, now);
+    return new Tier(settings, epoch, next, confirmed, now);
   }
 
   Tier withConfirmed(Optional<Instant> manifest) {
-    return new Tier(settings, takesLocked, epoch, stage, manifest, changed);
+    return new Tier(settings, epoch, stage, manifest, changed);
   }
 
   Tier removed() {
     return new Tier(
-        TierAdmin.Settings.of(name(), "", "", ""),
-        false,
-        epoch,
-        Stage.REMOVED,
-        Optional.empty(),
-        changed);
+        TierAdmin.Settings.of(name(), "", "", ""), epoch, Stage.REMOVED, Optional.empty(), changed);
   }
 }

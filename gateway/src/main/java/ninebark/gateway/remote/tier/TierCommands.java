@@ -83,6 +83,10 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     validate(settings);
     tiers.refresh();
     boolean isLocal = callerKeyId.equals(localKeyId);
+    // A thief could otherwise move locked versions to a provider, and delete them there.
+    require(
+        isLocal || settings.takesLocked().isEmpty(),
+        "--take-locked: no access key may set this; run the command on the server's machine");
     var old = tiers.find(settings.name());
     if (old.isPresent()) {
       change(notRemoving(old.get()), settings, isLocal);
@@ -101,15 +105,14 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
       }
       require(
           isClaimed(provider, settings.name(), epoch),
-          "%s: belongs to another tier or store. Choose another folder; or, if that store is lost, run 'ninebark restore --from %s --take-over'"
+          "%s: belongs to another tier or store. Choose another folder; or, if that store is lost, run 'ninebark restore --from %s --key FILE --tier NAME --take-over'"
               .formatted(settings.url(), settings.url()));
       tiers.deleteReports(settings.name());
       // A folder that the index has forgotten may have the only copy of versions.
-      boolean isNew = new Archive(provider, tiers.cipher).moments().isEmpty();
+      boolean isNew = new Archive(provider, tiers.cipher).manifests().isEmpty();
       tiers.save(
           new Tier(
               settings,
-              isLocal,
               epoch,
               Tier.Stage.ACTIVE,
               Optional.of(Instant.EPOCH).filter(_ -> isNew),
@@ -130,7 +133,6 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     tiers.save(
         new Tier(
             settings.or(now.settings()),
-            now.takesLocked() || isLocal,
             now.epoch(),
             now.stage(),
             now.confirmed(),
@@ -150,16 +152,7 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
   }
 
   @Override
-  public String takeOver(ProviderAccess access, Provider provider) throws IOException {
-    var name =
-        FolderClaim.read(provider, tiers.cipher, 1)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "--take-over: found no tier at "
-                            + access
-                            + "; restore a backup without it"))
-            .tier();
+  public void takeOver(String name, ProviderAccess access, Provider provider) throws IOException {
     tiers.refresh();
     var old = tiers.find(name);
     if (old.isPresent()) {
@@ -175,12 +168,10 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     tiers.save(
         new Tier(
             old.map(Tier::settings).map(settings::or).orElse(settings),
-            true,
             epoch,
             Tier.Stage.ACTIVE,
             Optional.empty(),
             tiers.clock.instant()));
-    return name;
   }
 
   @Override
@@ -220,7 +211,9 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
       tiers.save(
           tier.withStage(Tier.Stage.ACTIVE, tiers.clock.instant())
               .withConfirmed(
-                  Optional.of(TierFolder.newestTime(new Archive(provider, tiers.cipher)))));
+                  Optional.of(
+                      TierFolder.newestTime(
+                          new Archive(provider, tiers.cipher, Optional.of(name))))));
     }
   }
 

@@ -75,7 +75,7 @@ final class TierFolder implements AutoCloseable {
   }
 
   private Archive archive() {
-    return new Archive(provider, tiers.cipher);
+    return new Archive(provider, tiers.cipher, Optional.of(tier.name()));
   }
 
   /** Returns the time of the newest manifest. */
@@ -204,7 +204,7 @@ final class TierFolder implements AutoCloseable {
   void check(boolean readsAll, Transcript transcript) throws IOException {
     if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
       transcript.problem(
-          "the claim of this store is missing or changed, so no store can take the tier over: drain it");
+          "the claim of this store is missing or changed, so a take-over by another store would go unnoticed");
     }
     checkReferences(transcript);
     backup.check(

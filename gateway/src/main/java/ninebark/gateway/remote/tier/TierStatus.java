@@ -59,7 +59,7 @@ public record TierStatus(
     failure(tiers, tier).ifPresent(reason -> problems.add("fails: " + reason));
     if (tier.stage() == Tier.Stage.ACTIVE && tier.confirmed().isEmpty()) {
       problems.add(
-          "is paused, because it may have versions that this store lacks: run 'ninebark restore --from %s --take-over' until it succeeds, then 'ninebark tier resume %s'"
+          "is paused, because it may have versions that this store lacks. Once 'ninebark restore --from %1$s --tier %2$s --take-over' has succeeded, run 'ninebark tier resume %2$s'"
               .formatted(tier.access(), tier.name()));
     }
     if (!isRootKeySaved) {

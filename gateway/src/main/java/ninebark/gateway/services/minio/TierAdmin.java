@@ -18,6 +18,8 @@ public interface TierAdmin {
    * @param minimumAgeSeconds the provider charges each object for this long, so younger packs are
    *     not compacted
    * @param price for a TB and a month, as a decimal number
+   * @param takesLocked true if locked versions leave the disks too, although the provider's key can
+   *     delete them
    */
   record Settings(
       String name,
@@ -26,14 +28,22 @@ public interface TierAdmin {
       String secret,
       Optional<String> providerClass,
       Optional<Long> minimumAgeSeconds,
-      Optional<String> price) {
+      Optional<String> price,
+      Optional<Boolean> takesLocked) {
     public Settings {
       url = url.replaceAll("/+$", "");
     }
 
     public static Settings of(String name, String url, String accessKeyId, String secret) {
       return new Settings(
-          name, url, accessKeyId, secret, Optional.empty(), Optional.empty(), Optional.empty());
+          name,
+          url,
+          accessKeyId,
+          secret,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
     }
 
     /** Takes the choices that were left out from earlier settings. */
@@ -45,7 +55,8 @@ public interface TierAdmin {
           secret,
           providerClass.or(earlier::providerClass),
           minimumAgeSeconds.or(earlier::minimumAgeSeconds),
-          price.or(earlier::price));
+          price.or(earlier::price),
+          takesLocked.or(earlier::takesLocked));
     }
 
     /** Omits the secret. */

@@ -89,6 +89,7 @@ record TierEndpoints(Supplier<TierAdmin> tiers) {
                 text(place, "SecretKey"),
                 Optional.of(text(place, "StorageClass")).filter(name -> !name.isEmpty()),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty()),
             call.caller().accessKeyId());
     return DONE;

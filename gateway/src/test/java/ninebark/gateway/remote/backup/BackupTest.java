@@ -101,7 +101,7 @@ class BackupTest {
         new IdentityTransfer(identities, secrets),
         () -> 1,
         true,
-        (_, _) -> {
+        (_, _, _) -> {
           throw new IOException("this store has no tiers");
         });
   }
