@@ -275,7 +275,7 @@ public final class S3Provider implements Provider {
       }
     }
     throw new IOException(
-        "%s: lists more than the %d objects that fit into this heap"
+        "%s: lists more than the %d objects that fit into this heap; raise -Xmx in NINEBARK_JAVA_OPTS"
             .formatted(address.endpoint(), MAX_LISTED));
   }
 
