@@ -14,6 +14,7 @@ import ninebark.gateway.access.identities.BuiltInPolicies;
 import ninebark.gateway.access.identities.IamResource;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.conformance.SignedHttp;
 import ninebark.gateway.services.declare.DeclareConfig;
 import ninebark.gateway.services.declare.DeclaredBuckets;
 import ninebark.gateway.services.declare.DeclaredIdentities;
@@ -99,5 +100,14 @@ class DeclarationsTest {
       assertThatThrownBy(() -> apply(store, identities, declaration("app", "first-secret", "own")))
           .hasMessageContaining("another account");
     }
+  }
+
+  @Test
+  void a_health_check_that_waits_for_the_start_is_no_failed_request() throws Exception {
+    var store = TestStore.start();
+    try (store) {
+      assertThat(SignedHttp.anonymous(store).get("/minio/health/ready").status()).isEqualTo(503);
+    }
+    assertThat(store.gateway.failures().recent()).isEmpty();
   }
 }

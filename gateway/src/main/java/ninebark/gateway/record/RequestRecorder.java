@@ -118,7 +118,10 @@ public final class RequestRecorder {
       active.decrementAndGet();
       runningReads.end(exchange);
       long nanos = System.nanoTime() - exchange.startedNanos();
-      failures.record(accessRecord.status, failure);
+      // "Not ready" is the right response to a health check during a start.
+      if (failure.isPresent() || !exchange.target().path().startsWith("/minio/health/")) {
+        failures.record(accessRecord.status, failure);
+      }
       traffic.addRequest();
       meters.served(accessRecord, exchange);
       recentRequests.add(
