@@ -1,11 +1,15 @@
 package ninebark.metadata;
 
+import java.io.IOException;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.StripeId;
 
@@ -464,7 +468,19 @@ public sealed interface Query<R> {
   record CountGarbage() implements OfAllPartitions<Count> {}
 
   /** Returns those of these stripes that the index references, including the garbage queue. */
-  record FindKnownStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {}
+  record FindKnownStripes(List<StripeId> stripes) implements OfAllPartitions<List<StripeId>> {
+    private static final int PAGE = 500;
+
+    /** Runs this query for any number of stripes. */
+    public static Set<StripeId> inPages(Index index, Collection<StripeId> stripes)
+        throws IOException {
+      var known = new HashSet<StripeId>();
+      for (var page : stripes.stream().gather(Gatherers.windowFixed(PAGE)).toList()) {
+        known.addAll(index.query(new FindKnownStripes(page)));
+      }
+      return known;
+    }
+  }
 
   /** Lists the packs that the index references, in the order of their ids. */
   record ListPacks(Optional<StripeId> after, int limit) implements OfAllPartitions<List<PackUse>> {}

@@ -17,11 +17,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
@@ -420,7 +418,7 @@ public record IndexRecovery(
       var map = relocation.addGroups(snapshotMap, inventory.map(cluster, diskAccess.locations()));
       var members = inventory.members(stripes, restored.oldest().minus(MAX_COMMIT_TIME));
       var knownPacks =
-          findKnown(
+          Query.FindKnownStripes.inPages(
               index, members.stream().map(member -> member.extent().stripe()).distinct().toList());
       long movedCount = relocation.relocateStripes(map, inventory.stripes(), members);
       if (movedCount > 0) {
@@ -438,7 +436,7 @@ public record IndexRecovery(
       // A bucket that the root partition's snapshot lacks is recovered from all its stripes, also
       // from those that newer snapshots have as garbage.
       var known =
-          findKnown(
+          Query.FindKnownStripes.inPages(
               index,
               candidates.stream()
                   .filter(stripe -> stripe.owner().bucket() <= restored.lastBucket)
@@ -497,15 +495,6 @@ public record IndexRecovery(
   }
 
   private record Replayed(long unreadableCount, CommandReplay replay) {}
-
-  private static Set<StripeId> findKnown(RaftIndex index, List<StripeId> stripes)
-      throws IOException {
-    var known = new HashSet<StripeId>();
-    for (var page : stripes.stream().gather(Gatherers.windowFixed(PAGE_SIZE)).toList()) {
-      known.addAll(index.query(new Query.FindKnownStripes(page)));
-    }
-    return known;
-  }
 
   /**
    * Clock that dates replayed commands with their original time. Threads: one sets, others read.

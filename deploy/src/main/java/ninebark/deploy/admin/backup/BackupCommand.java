@@ -1,7 +1,6 @@
 package ninebark.deploy.admin.backup;
 
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -53,18 +52,7 @@ public final class BackupCommand extends CommandGroup {
         ""
       })
   int start(
-      @Option(
-              names = "--to",
-              required = true,
-              paramLabel = "URL",
-              description = "Address of the provider, with /BUCKET or /BUCKET/FOLDER.")
-          URI to,
-      @Option(
-              names = "--to-profile",
-              paramLabel = "NAME",
-              description =
-                  "Profile of the AWS CLI with an access key of the provider (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default profile).")
-          Optional<String> profile,
+      @Mixin ProviderOptions provider,
       @Option(
               names = "--keep",
               paramLabel = "TIME",
@@ -78,7 +66,7 @@ public final class BackupCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     var chosen = keepText.map(this::parseKeep);
-    var access = ArchiveOptions.access(to, environment, profile, "--to-profile");
+    var access = provider.access(environment);
     var last =
         AdminJson.read(
             server

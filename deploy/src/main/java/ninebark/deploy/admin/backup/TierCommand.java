@@ -1,7 +1,6 @@
 package ninebark.deploy.admin.backup;
 
 import java.io.IOException;
-import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.client.AdminOptions;
@@ -53,18 +52,7 @@ public final class TierCommand extends CommandGroup {
               description =
                   "A new storage class such as COLD, or an existing one such as GLACIER_IR.")
           String name,
-      @Option(
-              names = "--to",
-              required = true,
-              paramLabel = "URL",
-              description = "Address of the provider, with /BUCKET or /BUCKET/FOLDER.")
-          URI to,
-      @Option(
-              names = "--to-profile",
-              paramLabel = "NAME",
-              description =
-                  "Profile of the AWS CLI with an access key of the provider (default: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the default profile).")
-          Optional<String> profile,
+      @Mixin ProviderOptions provider,
       @Option(
               names = "--storage-class",
               paramLabel = "CLASS",
@@ -91,7 +79,7 @@ public final class TierCommand extends CommandGroup {
           Optional<Boolean> takesLocked,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    var access = ArchiveOptions.access(to, environment, profile, "--to-profile");
+    var access = provider.access(environment);
     var body =
         AdminJson.write(
             new TierAdmin.Settings(

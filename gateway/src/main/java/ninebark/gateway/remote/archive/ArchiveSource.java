@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Predicate;
 import ninebark.gateway.access.identities.IdentityTransfer;
 import ninebark.metadata.AnnotationInfo;
 import ninebark.metadata.BucketId;
@@ -19,34 +18,30 @@ import ninebark.storagenode.Stripes;
 
 /** The store from which an archive is written. */
 public record ArchiveSource(
-    UUID store,
-    Index index,
-    Stripes stripes,
-    IdentityTransfer identities,
-    Predicate<ObjectInfo> selection,
-    Optional<String> tier) {
+    UUID store, Index index, Stripes stripes, IdentityTransfer identities, Optional<String> tier) {
+
   /** Creates the source of an archive with all versions. */
   public ArchiveSource(UUID store, Index index, Stripes stripes, IdentityTransfer identities) {
-    this(store, index, stripes, identities, _ -> true, Optional.empty());
+    this(store, index, stripes, identities, Optional.empty());
   }
 
   /**
    * Returns the source of a tier. It has another id, so that no backup continues in the tier's
    * folder.
    */
-  public ArchiveSource ofTier(String name, Predicate<ObjectInfo> objects) {
+  public ArchiveSource ofTier(String name) {
     return new ArchiveSource(
         UUID.nameUUIDFromBytes((store + "/" + name).getBytes(StandardCharsets.UTF_8)),
         index,
         stripes,
         identities,
-        objects,
         Optional.of(name));
   }
 
   /** Delete markers are always included, so that a restore shows no deleted object. */
   boolean includes(VersionState version) {
-    return version.object().stream().allMatch(selection);
+    return tier.isEmpty()
+        || version.object().stream().allMatch(info -> info.encodingClass().equals(tier.get()));
   }
 
   /** Returns the place of an extent that lies in this very archive. */

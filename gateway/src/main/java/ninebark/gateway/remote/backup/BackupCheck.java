@@ -24,6 +24,7 @@ import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.provider.DamagedObjectException;
 import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
+import ninebark.metadata.Query;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.failure.Failures;
@@ -319,7 +320,7 @@ final class BackupCheck {
   private void prune(Map<Instant, Provider.Listed> manifests, Map<StripeId, Provider.Listed> packs)
       throws IOException {
     // The index points into the packs of a tier.
-    PartialBackup.referenced(state.index(), packs.keySet()).forEach(packs::remove);
+    Query.FindKnownStripes.inPages(state.index(), packs.keySet()).forEach(packs::remove);
     int deleted = 0;
     for (var each : manifests.entrySet()) {
       deleted += delete(each.getKey(), each.getValue()) ? 1 : 0;

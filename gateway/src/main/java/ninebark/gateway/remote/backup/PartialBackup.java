@@ -3,27 +3,20 @@ package ninebark.gateway.remote.backup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Gatherers;
 import ninebark.gateway.remote.archive.ArchiveSource;
 import ninebark.gateway.remote.archive.ManifestWriter;
 import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.remote.provider.ProviderAccess;
 import ninebark.metadata.Index;
-import ninebark.metadata.Query;
 import ninebark.storagenode.DataCipher;
-import ninebark.storagenode.StripeId;
 
 /**
  * The backup of the versions of one remote tier, with a state of its own in the index. Threads:
  * one.
  */
 public final class PartialBackup {
-  private static final int PAGE = 1_000;
 
   private final BackupState state;
   private final BackupPlan plan;
@@ -77,15 +70,6 @@ public final class PartialBackup {
         checked.map(BackupState.Checked::time),
         checked.map(BackupState.Checked::problemCount).orElse(0L),
         checked.map(BackupState.Checked::storedBytes).orElse(0L));
-  }
-
-  /** Returns those of these packs that versions or recent readers need. */
-  public static List<StripeId> referenced(Index index, Set<StripeId> packs) throws IOException {
-    var known = new ArrayList<StripeId>();
-    for (var page : packs.stream().gather(Gatherers.windowFixed(PAGE)).toList()) {
-      known.addAll(index.query(new Query.FindKnownStripes(page)));
-    }
-    return known;
   }
 
   /** Writes a manifest if anything has changed, and returns its writer. */

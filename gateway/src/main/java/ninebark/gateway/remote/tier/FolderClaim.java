@@ -14,8 +14,8 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
- * The record by which a folder at a provider belongs to one tier of one store. It is stored as
- * {@code claims/EPOCH}, and the highest epoch counts.
+ * The ownership record of a tier's folder. Its epoch is a fencing token. It is stored as {@code
+ * claims/EPOCH}, and the highest epoch counts.
  */
 record FolderClaim(UUID store, String tier, int epoch) {
   static final String PREFIX = "claims/";

@@ -34,8 +34,8 @@ import ninebark.storagenode.StoredForm;
 import ninebark.storagenode.StripeId;
 
 /**
- * Points the index at the bytes that a manifest has, so that garbage collection frees their shards.
- * Each member is read back first. It is idempotent. Threads: one.
+ * Replaces local extents in the index by their uploaded copies, so that garbage collection frees
+ * their shards. Each member is read back first. It is idempotent. Threads: one.
  */
 final class Offload {
   private static final int BATCH_MEMBERS = 10_000;

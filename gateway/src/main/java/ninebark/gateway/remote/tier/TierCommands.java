@@ -92,7 +92,9 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
       change(notRemoving(old.get()), settings, isLocal);
       return;
     }
-    require(tiers.all().size() < MAX_TIERS, "found " + MAX_TIERS + " tiers, expected fewer");
+    require(
+        tiers.all().size() < MAX_TIERS,
+        "found " + MAX_TIERS + " tiers, which is the limit; see 'ninebark tier remove'");
     try (var provider = new S3Provider(Tier.access(settings))) {
       provider.createBucket();
       int epoch = FolderClaim.newestEpoch(provider);

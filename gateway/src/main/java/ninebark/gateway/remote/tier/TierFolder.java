@@ -28,14 +28,14 @@ import ninebark.storagenode.StripeId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The work on one tier's folder at its provider. Threads: one. */
+/** Uploads, checks and deletes the packs of one remote tier. Threads: one. */
 final class TierFolder implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TierFolder.class);
 
   private static final int MAX_DOUBLINGS = 10;
   private static final int PAGE = 1_000;
   private static final String DAMAGE =
-      "the provider returns other bytes than it got; that data stays where it was";
+      "uploaded packs failed read-back verification; the source data is kept, and the upload is retried";
 
   private final Tiers tiers;
   private final TierWorker.Setup setup;
@@ -69,8 +69,7 @@ final class TierFolder implements AutoCloseable {
     this.tier = tier;
     this.setup = setup;
     provider = new S3Provider(tier.access(), S3Provider.TIMEOUT, tier.settings().providerClass());
-    var source =
-        setup.source().ofTier(tier.name(), info -> info.encodingClass().equals(tier.name()));
+    var source = setup.source().ofTier(tier.name());
     backup = new PartialBackup(source, tiers.cipher, tier.access(), provider, setup.keep());
   }
 
@@ -204,7 +203,7 @@ final class TierFolder implements AutoCloseable {
   void check(boolean readsAll, Transcript transcript) throws IOException {
     if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
       transcript.problem(
-          "the claim of this store is missing or changed, so a take-over by another store would go unnoticed");
+          "the ownership record in claims/ is missing or corrupt, so a take-over by another store would go unnoticed");
     }
     checkReferences(transcript);
     backup.check(
@@ -234,7 +233,7 @@ final class TierFolder implements AutoCloseable {
       from = page.resumeFrom();
     }
     archive().packs(_ -> true).keySet().forEach(missing::remove);
-    for (var pack : PartialBackup.referenced(tiers.index, missing)) {
+    for (var pack : Query.FindKnownStripes.inPages(tiers.index, missing)) {
       transcript.problem(ArchiveFormat.name(pack) + ": is missing, and the index references it");
     }
   }
@@ -253,7 +252,7 @@ final class TierFolder implements AutoCloseable {
     }
     var archive = archive();
     var packs = archive.packs();
-    if (!PartialBackup.referenced(tiers.index, packs.keySet()).isEmpty()) {
+    if (!Query.FindKnownStripes.inPages(tiers.index, packs.keySet()).isEmpty()) {
       return false;
     }
     if (FolderClaim.newestEpoch(provider) > tier.epoch() || !isConfirmed()) {
@@ -265,7 +264,7 @@ final class TierFolder implements AutoCloseable {
     }
     for (var pack : packs.entrySet()) {
       // A former leader may have sent a late command.
-      if (!PartialBackup.referenced(tiers.index, Set.of(pack.getKey())).isEmpty()
+      if (!Query.FindKnownStripes.inPages(tiers.index, Set.of(pack.getKey())).isEmpty()
           || !delete(pack.getValue())) {
         return false;
       }

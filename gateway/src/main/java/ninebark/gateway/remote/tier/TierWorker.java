@@ -62,7 +62,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
   private final BackgroundLoop checking =
       new BackgroundLoop("check of remote tiers", CHECK_RETRY_DELAY, this::checkIfDue);
 
-  /** Each tier has a thread of its own, so that one provider delays no other. */
+  /** One upload thread per tier, to avoid head-of-line blocking by an unreachable provider. */
   private final Map<String, Uploads> running = new ConcurrentHashMap<>();
 
   /** Each upload holds its packs in the heap. */
