@@ -1,5 +1,6 @@
 package ninebark.metadata;
 
+import java.io.IOException;
 import java.util.Optional;
 
 /**
@@ -13,5 +14,20 @@ import java.util.Optional;
 public record Upgrade(long levelInUse, long newLevel, Optional<String> obstacle) {
   public boolean isFinished() {
     return levelInUse >= newLevel;
+  }
+
+  /**
+   * Refuses an index that uses features of a later release.
+   *
+   * @param index name of the index in the message
+   */
+  public static void requireKnown(String index, long usedLevel, long knownLevel)
+      throws IOException {
+    if (usedLevel > knownLevel) {
+      throw new IOException(
+          ("%s: uses feature level %d, but this release knows %d. The upgrade was finished: start"
+                  + " the newer release again")
+              .formatted(index, usedLevel, knownLevel));
+    }
   }
 }

@@ -35,6 +35,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.ReplicaMembership;
@@ -131,6 +132,11 @@ final class StoreData {
             ? resources.add(replicas.get().index(replica, meters))
             : replica.orElseThrow();
     ClusterIndex.awaitResponse(index, Deadline.after(ClusterIdentity.START_TIMEOUT));
+    if (replica.isEmpty()) {
+      // A replica checks this itself.
+      var upgrade = index.upgrade();
+      Upgrade.requireKnown("index", upgrade.levelInUse(), upgrade.newLevel());
+    }
     map = new CurrentClusterMap(index, new ClusterMapUpdate(index, config, folder, nodes).read());
     if (membership.isEmpty()) {
       DiskFolders.requireAll(config, folder, map.get());

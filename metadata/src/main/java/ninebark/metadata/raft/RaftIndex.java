@@ -199,7 +199,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       }
       var rows = ReplicaRows.open(folder, options.memory());
       try {
-        requireLevel(path, rows, options.features());
+        Upgrade.requireKnown(
+            "index folder " + path,
+            rows.query(new Query.ReadFeatureLevel()),
+            options.features().level());
         var partitions =
             root.isPresent() ? root.get().otherPartitions() : partitions(path, configured, options);
         var membership = configured;
@@ -214,7 +217,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         }
         var stateMachine =
             new RatisStateMachine(
-                rows, new Checkpoints(folder), hardState, membership, partitions, options.panic());
+                rows,
+                new Checkpoints(folder),
+                hardState,
+                membership,
+                partitions,
+                options.features(),
+                options.panic());
         if (membership.indexMirrors().isPresent()) {
           var mirrors = membership.indexMirrors().get();
           mirrors.begin(rows, last, options.limits().deviceTimeout(), options.panic());
@@ -297,18 +306,6 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         throw e;
       }
       replica.serve(Kind.INVITATION, partitions::accept);
-    }
-  }
-
-  /** Refuses a replica that uses features which this build does not know. */
-  private static void requireLevel(Path path, ReplicaRows rows, Features features)
-      throws IOException {
-    long used = rows.query(new Query.ReadFeatureLevel());
-    if (used > features.level()) {
-      throw new IOException(
-          ("index folder %s: uses feature level %d, but this release knows %d. The upgrade was"
-                  + " finished: start the newer release again")
-              .formatted(path, used, features.level()));
     }
   }
 

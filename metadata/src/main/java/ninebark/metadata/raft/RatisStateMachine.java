@@ -8,6 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import ninebark.metadata.Command;
+import ninebark.metadata.Query;
+import ninebark.metadata.Upgrade;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.mirror.IndexMirrors;
@@ -52,6 +55,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final boolean isStandalone;
   private final Optional<IndexMirrors> mirrors;
   private final Optional<Partitions> partitions;
+  private final Features features;
   private final Consumer<Throwable> panic;
   private final AtomicLong bytesSinceSnapshot = new AtomicLong();
   private volatile AppliedPosition snapshot = AppliedPosition.NONE;
@@ -71,7 +75,9 @@ final class RatisStateMachine extends BaseStateMachine {
       HardState hardState,
       ReplicaMembership membership,
       Optional<Partitions> partitions,
+      Features features,
       Consumer<Throwable> panic) {
+    this.features = features;
     this.partitions = partitions;
     this.rows = rows;
     this.checkpoints = checkpoints;
@@ -178,6 +184,12 @@ final class RatisStateMachine extends BaseStateMachine {
       requireMirrored(entry.getIndex(), bytes);
       var store = rows.store();
       var decoded = EntryFormat.decode(bytes);
+      for (var command : decoded.commands()) {
+        // The check at the start sees only flushed rows, so it misses an upgrade in the log.
+        if (command instanceof Command.RaiseFeatureLevel(long level)) {
+          Upgrade.requireKnown("index", level, features.level());
+        }
+      }
       rows.countLoad(decoded.commands());
       var before = rows.bounds();
       var outcome =
@@ -327,6 +339,7 @@ final class RatisStateMachine extends BaseStateMachine {
       var received =
           checkpoints.received().orElseThrow(() -> new IOException("found no received snapshot"));
       rows.replace(received.folder(), received.position());
+      Upgrade.requireKnown("index", rows.read(new Query.ReadFeatureLevel()), features.level());
       publishSnapshot();
       setLastAppliedTermIndex(termIndex(rows.applied()));
       bytesSinceSnapshot.set(0);

@@ -282,6 +282,7 @@ class CommandBatcherTest {
             hardState,
             new ReplicaMembership.Standalone(),
             Optional.empty(),
+            Features.OF_THIS_BUILD,
             panic));
   }
 

@@ -109,6 +109,31 @@ class GroupTest {
   }
 
   @Test
+  void the_previous_release_stops_at_the_log_entry_that_finished_the_upgrade() throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var remote = group.connect(NEXT_VERSION)) {
+      for (var peer : List.of("r1", "r2", "r3")) {
+        group.start(peer, NEXT_VERSION);
+      }
+      var _ = bucket(remote);
+      group.commonHash();
+      // The rows of this replica keep level 1, as after a crash before their flush.
+      group.stop("r3");
+      remote.submit(new Command.RaiseFeatureLevel(2));
+
+      group.start("r3");
+
+      var panic = TestGroup.await("a refusal", () -> group.panics.stream().findAny().orElse(null));
+      assertThat(panic)
+          .rootCause()
+          .hasMessageContaining("uses feature level 2, but this release knows 1");
+      group.stop("r3");
+      group.start("r3", NEXT_VERSION);
+      group.commonHash();
+    }
+  }
+
+  @Test
   void a_write_of_any_process_is_visible_to_all_others() throws Exception {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
         var remote = group.connect()) {
