@@ -1,0 +1,138 @@
+# For GitHub: builds, tests, signs and publishes the release of a tag. CONTRIBUTING.md names the settings that it needs.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions: {}
+concurrency: release
+defaults:
+  run: {shell: bash}
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions: {contents: read}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - run: deploy/package/release check "$GITHUB_REF_NAME"
+
+  packages:
+    needs: check
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    # The image takes its C libraries from this system. The tests need the rights to create namespaces.
+    container: {image: "debian:12", options: --privileged}
+    timeout-minutes: 90
+    permissions: {contents: read}
+    steps:
+      - name: Install the tools
+        run: |
+          apt-get update
+          mkdir -p /usr/share/man/man1
+          apt-get install -y --no-install-recommends ca-certificates git maven binutils rpm \
+            mmdebstrap umoci python3-yaml iproute2 procps systemd curl
+          git config --global --add safe.directory '*'
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      # Temurin runs with old C libraries. The JDK of a distribution needs that distribution.
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: "25"}
+      - run: ./ninebark package archive deb rpm image chart
+      - run: deploy/package/test
+      - run: deploy/package/test upgrade
+      - uses: actions/upload-artifact@v4
+        with:
+          name: build-${{ matrix.runner }}
+          path: |
+            target/ninebark*
+            target/SHA256SUMS
+          if-no-files-found: error
+          overwrite: true
+
+  chart:
+    needs: packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions: {contents: read}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {name: build-ubuntu-24.04, path: target}
+      - run: deploy/package/test chart
+
+  site:
+    needs: check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions: {contents: read}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - run: ./ninebark site
+      - uses: actions/upload-pages-artifact@v3
+        with: {path: target/site, retention-days: 30}
+
+  # Only this job has the key. It runs no build and no package.
+  sign:
+    needs: [packages, chart, site]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    environment: release
+    permissions: {contents: read}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {pattern: build-*, path: target/builds}
+      - run: deploy/package/release collect target/release target/builds/*
+      - run: deploy/package/release sign target/release
+        env:
+          SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
+      - uses: actions/upload-artifact@v4
+        with: {name: release, path: target/release, overwrite: true}
+
+  image:
+    needs: sign
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions: {contents: read, packages: write}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {name: release, path: target/release}
+      - run: printenv TOKEN | skopeo login --username "$GITHUB_ACTOR" --password-stdin ghcr.io
+        env:
+          TOKEN: ${{ github.token }}
+      - run: deploy/package/release image target/release "ghcr.io/$GITHUB_REPOSITORY"
+
+  publish:
+    needs: image
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions: {contents: write}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@v4
+        with: {name: release, path: target/release}
+      - run: deploy/package/release publish target/release "ghcr.io/$GITHUB_REPOSITORY"
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+
+  pages:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment:
+      name: github-pages
+      url: ${{ steps.pages.outputs.page_url }}
+    permissions: {pages: write, id-token: write}
+    steps:
+      - id: pages
+        uses: actions/deploy-pages@v4
