@@ -281,7 +281,8 @@ public final class DiskFolders {
     if (!Files.isDirectory(folder)) {
       return Optional.of("disks: " + folder + ": found no folder; is the drive mounted?");
     }
-    if (Files.getFileStore(folder).isReadOnly()) {
+    // For a writable bind mount, the JDK returns the read-only mount of the same device above it.
+    if (!Files.isWritable(folder) && Files.getFileStore(folder).isReadOnly()) {
       return Optional.of("disks: " + folder + ": its file system is read-only");
     }
     if (!Files.isReadable(folder) || !Files.isWritable(folder)) {
