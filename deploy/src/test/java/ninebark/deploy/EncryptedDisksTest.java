@@ -50,8 +50,11 @@ class EncryptedDisksTest {
           () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
     }
     assertThat(Plaintext.filesWith(TEXT, folder)).isEmpty();
-    assertThat(Plaintext.filesWith(NAME, folder.resolve("disks")))
-        .allSatisfy(file -> assertThat(file.getParent()).hasFileName("index-mirror"));
+    // A mirror has the names in its log, and also in its base if it began after the first upload.
+    for (var disk : disks) {
+      assertThat(Plaintext.filesWith(NAME, disk))
+          .allSatisfy(file -> assertThat(file).startsWith(disk.resolve("index-mirror")));
+    }
     // One disk reveals no key either.
     var keys = Files.readAllLines(data.resolve("root.key"));
     assertThat(keys).hasSize(2);
