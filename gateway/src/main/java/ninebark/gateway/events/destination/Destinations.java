@@ -42,12 +42,12 @@ public final class Destinations implements AutoCloseable {
   public record Declared(String arn, DestinationConfig config, boolean isStored) {}
 
   /**
-   * A declaration as this release reads it.
+   * A parsed declaration.
    *
    * @param fault the reason why its properties are refused; the configuration then has none
    */
   private record Declaration(DestinationConfig config, Optional<String> fault) {
-    /** An earlier release may have stored properties that are no longer allowed. */
+    /** Parses a declaration. One that another site has sent may have forbidden properties. */
     static Declaration parse(String text) {
       try {
         return new Declaration(JSON.readValue(text, DestinationConfig.class), Optional.empty());

@@ -55,11 +55,6 @@ public final class ObjectMetadata {
     return isUserMetadata(name) || SYSTEM.contains(name) || name.equals(REDIRECT);
   }
 
-  /** Returns false for a stored header that earlier builds accepted as user metadata. */
-  private static boolean canBeSent(Header stored) {
-    return !stored.name().startsWith(META) || isUserMetadata(stored.name());
-  }
-
   /** Returns the metadata of a request. */
   public static List<Header> of(Headers headers, int maxMetadataBytes) {
     for (int i = 0; i < headers.count(); i++) {
@@ -158,9 +153,6 @@ public final class ObjectMetadata {
   public static void addTo(Headers.Builder response, List<Header> stored) {
     boolean hasContentType = false;
     for (var header : Header.shown(stored)) {
-      if (!canBeSent(header)) {
-        continue;
-      }
       hasContentType |= header.name().equals("content-type");
       response.add(
           header.name(), header.name().startsWith(META) ? rfc2047(header.value()) : header.value());

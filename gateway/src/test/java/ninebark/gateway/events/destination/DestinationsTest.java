@@ -31,7 +31,7 @@ class DestinationsTest {
   }
 
   @Test
-  void a_stored_destination_with_a_property_that_is_now_refused_fails_alone() throws IOException {
+  void a_stored_destination_with_a_forbidden_property_fails_alone() throws IOException {
     var stored = new Stored(new HashMap<>());
     try (var destinations = new Destinations(Map.of(), stored)) {
       var valid = destinations.add("valid", kafka(Map.of()));
