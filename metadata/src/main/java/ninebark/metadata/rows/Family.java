@@ -2,7 +2,7 @@ package ninebark.metadata.rows;
 
 /** The ordered maps of the index. Each is one column family on disk. */
 public enum Family {
-  /** Applied position, format version, clock, sequences, submitters, cluster map. */
+  /** Applied position, feature level, clock, sequences, submitters, cluster map. */
   SYSTEM("default"),
   /** Root: buckets by name and by owner. Keyspace: its copy of each bucket, by id. */
   BUCKETS("buckets"),

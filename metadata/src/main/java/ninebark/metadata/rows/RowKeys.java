@@ -25,7 +25,7 @@ import ninebark.storagenode.StripeId;
  *
  * <pre>
  * family     key
- * SYSTEM     "applied" | "format"                           written by the row store, not by commands
+ * SYSTEM     "applied"                                      written by the row store, not by commands
  *            "state" | "map" | "lease" | "level"
  *            "failed"                                       commands that failed with an exception
  *            "partition"                                    range of this partition
@@ -81,7 +81,6 @@ public final class RowKeys {
   private static final byte[] KEY_END = {0, 1};
 
   public static final byte[] APPLIED = ascii("applied");
-  public static final byte[] FORMAT = ascii("format");
   public static final byte[] STATE = ascii("state");
   public static final byte[] FAILED = ascii("failed");
   public static final byte[] LEASE = ascii("lease");
