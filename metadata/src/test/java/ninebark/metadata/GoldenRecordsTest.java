@@ -26,14 +26,13 @@ import org.junit.jupiter.api.Test;
  * Pins the bytes of all records that are stored, logged or sent. The names of their cases and
  * constants and the order of their fields are part of these bytes.
  *
- * <p>Each line of the golden file is a type, a case, and the bytes of one value. From version 0.1
- * on lines are only added.
+ * <p>Each line of the golden file is a type, a case, and the bytes of one value. Lines are only
+ * added.
  */
 class GoldenRecordsTest {
   private static final Path FILE = Path.of("src/test/resources/golden/records.txt");
-  private static final String REWRITE =
-      "until version 0.1, rewrite the golden file with"
-          + " ./ninebark test GoldenRecordsTest -Dninebark.golden=write";
+  private static final String ADD =
+      "add them with ./ninebark test GoldenRecordsTest -Dninebark.golden=add";
 
   private static final List<Class<?>> TYPES =
       List.of(
@@ -91,8 +90,10 @@ class GoldenRecordsTest {
   @Test
   void released_names_and_fields_keep_their_bytes() throws IOException {
     var current = current();
-    if ("write".equals(System.getProperty("ninebark.golden"))) {
-      Files.write(FILE, current);
+    if ("add".equals(System.getProperty("ninebark.golden"))) {
+      var lines = new LinkedHashSet<>(Files.readAllLines(FILE));
+      lines.addAll(current);
+      Files.write(FILE, lines);
     }
     var golden = Files.readAllLines(FILE);
     for (var line : golden) {
@@ -100,12 +101,12 @@ class GoldenRecordsTest {
       var again = again(line);
       if (!again.equals(fields[2])) {
         fail(
-            "%s %s: a released name or field changed, so existing data cannot be read: %s\n%s",
-            fields[0], fields[1], again, REWRITE);
+            "%s %s: a released name or field changed, so existing data cannot be read: %s",
+            fields[0], fields[1], again);
       }
     }
     assertThat(current)
-        .as("records that are missing in the golden file; %s", REWRITE)
+        .as("records that are missing in the golden file; %s", ADD)
         .isSubsetOf(golden);
   }
 }

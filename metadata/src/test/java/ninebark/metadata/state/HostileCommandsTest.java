@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -197,11 +198,14 @@ class HostileCommandsTest {
 
   /**
    * A build that applies what another build fails to apply would diverge from it in one cluster.
+   * {@code -Dninebark.golden=add} adds histories to the golden file.
    */
   @Test
   void the_same_commands_fail_as_in_earlier_builds() throws IOException {
-    if ("write".equals(System.getProperty("ninebark.golden"))) {
-      Files.write(GOLDEN, outcomes(historiesWithFailures()));
+    if ("add".equals(System.getProperty("ninebark.golden"))) {
+      var lines = new LinkedHashSet<>(Files.readAllLines(GOLDEN));
+      lines.addAll(outcomes(historiesWithFailures()));
+      Files.write(GOLDEN, lines);
     }
     var golden = Files.readAllLines(GOLDEN);
     var histories = new ArrayList<List<Command<?>>>();
@@ -210,9 +214,7 @@ class HostileCommandsTest {
       histories.add(encoded.<Command<?>>map(CommandFormat::decode).toList());
     }
     assertThat(outcomes(histories))
-        .as(
-            "refuse the value where it enters, or change the outcome only from a new feature level"
-                + " on; until version 0.1, -Dninebark.golden=write rewrites the file")
+        .as("refuse the value where it enters, or change the outcome only at a new feature level")
         .isEqualTo(golden);
   }
 

@@ -37,7 +37,6 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
-import ninebark.metadata.DocumentName;
 import ninebark.metadata.ETag;
 import ninebark.metadata.LockSettings;
 import ninebark.metadata.NewObject;
@@ -552,25 +551,9 @@ class BackupTest {
         .isTrue();
   }
 
-  /** After an intended change of the format, run it with {@code -Dninebark.golden=write}. */
+  /** Release 0.1.0 wrote the archive, so the file never changes. */
   @Test
   void the_golden_archive_is_restored() throws Exception {
-    if ("write".equals(System.getProperty("ninebark.golden"))) {
-      store
-          .index()
-          .submit(new Command.PutDocument(bucket, DocumentName.of("tagging"), "<Tagging/>"));
-      put("deleted", "text");
-      putStriped("large", 100);
-      backUp();
-      delete("deleted");
-      put("salaries", "text");
-      backUp();
-      Files.write(
-          GOLDEN,
-          provider.objects.entrySet().stream()
-              .map(each -> each.getKey() + " " + HexFormat.of().formatHex(each.getValue()))
-              .toList());
-    }
     Files.readAllLines(GOLDEN).stream()
         .map(line -> line.split(" ", 2))
         .forEach(fields -> provider.objects.put(fields[0], HexFormat.of().parseHex(fields[1])));
