@@ -40,7 +40,7 @@ class ModuleDependenciesTest {
           List.of("bench"),
           List.of("deploy"));
 
-  private static final JavaClasses CLASSES =
+  static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar"))

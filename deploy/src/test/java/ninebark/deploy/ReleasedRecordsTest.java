@@ -1,0 +1,162 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.metadata.message.QueryResponseFormat;
+import ninebark.storagenode.record.RecordCodec;
+import ninebark.storagenode.record.Since;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Pins the fields, cases and constants of the types that a release stores or sends.
+ *
+ * <p>The file of a release is a copy of {@code target/records.txt} and is never generated again.
+ * Edit a line only to follow a name that is not stored. {@link RecordCodec} stores the names of
+ * cases and constants; JSON also stores those of fields.
+ */
+@Tag("gate")
+class ReleasedRecordsTest {
+  private static final Path RELEASED = Path.of("src/test/resources/releases/0.1.0/records.txt");
+
+  /** The gateway's JSON documents, and the names from which keys and rows are derived. */
+  private static final List<String> WITHOUT_CODEC =
+      List.of(
+          "access.identities.IamResource",
+          "access.identities.IamResource$Kind",
+          "access.identities.ReplicatedIdentities$Group",
+          "access.identities.ReplicatedIdentities$Merged",
+          "access.identities.RootKeyHistory",
+          "access.identities.SecretBox$Purpose",
+          "access.identities.Session",
+          "events.destination.DestinationConfig",
+          "remote.replication.ReplicationReports$State",
+          "remote.replication.SettingsReplication$Sent",
+          "remote.replication.Verification",
+          "s3.targets.ReplicatedSettings$Merged",
+          "s3.targets.ReplicatedSettings$Settings",
+          "services.minio.Arrival");
+
+  private final Set<Class<?>> visited = new HashSet<>();
+  private final Set<String> lines = new TreeSet<>();
+
+  @Test
+  void released_types_grow_only_at_a_new_feature_level()
+      throws IOException, ClassNotFoundException {
+    codecsIn(ModuleDependenciesTest.CLASSES.get(RecordCodec.class))
+        .map(JavaField::reflect)
+        .forEach(
+            codec ->
+                lines.add(
+                    "codec %s.%s%s"
+                        .formatted(
+                            name(codec.getDeclaringClass()),
+                            codec.getName(),
+                            arguments(codec.getGenericType()))));
+    var _ = visit(QueryResponseFormat.Response.class);
+    for (var name : WITHOUT_CODEC) {
+      var _ = visit(Class.forName("ninebark.gateway." + name));
+    }
+    Files.write(Files.createDirectories(Path.of("target")).resolve("records.txt"), lines);
+
+    assertThat(Files.readAllLines(RELEASED))
+        .isNotEmpty()
+        .filteredOn(line -> !lines.contains(line))
+        .as("released types that differ in target/records.txt; mark additions with @Since")
+        .isEmpty();
+  }
+
+  /** Returns the constants of a codec's class, and of the generic classes that contain a codec. */
+  private static Stream<JavaField> codecsIn(JavaClass holder) {
+    return holder.getFieldsWithTypeOfSelf().stream()
+        .flatMap(
+            field ->
+                field.getModifiers().contains(JavaModifier.STATIC)
+                        || field.getOwner().getTypeParameters().isEmpty()
+                    ? Stream.of(field)
+                    : codecsIn(field.getOwner()));
+  }
+
+  /** Adds the lines of a type and of all types in it, and returns its name. */
+  private String visit(Type type) {
+    if (type instanceof ParameterizedType generic) {
+      return visit(generic.getRawType()) + arguments(generic);
+    }
+    if (type instanceof Class<?> own && isOwn(own) && visited.add(own)) {
+      describe(own);
+    }
+    return name(type);
+  }
+
+  private void describe(Class<?> type) {
+    var fields = released(type.getDeclaredFields());
+    if (type.isEnum()) {
+      add("enum", type, fields.filter(Field::isEnumConstant).map(Field::getName).sorted());
+      return;
+    }
+    if (type.isSealed()) {
+      add("sealed", type, released(type.getPermittedSubclasses()).map(this::visit).sorted());
+    }
+    if (!type.isInterface()) {
+      add(
+          "fields",
+          type,
+          fields
+              .filter(field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0)
+              .map(field -> visit(field.getGenericType()) + " " + field.getName()));
+    }
+  }
+
+  /** Adds a line, in which a command or query also names the type of its result. */
+  private void add(String kind, Class<?> type, Stream<String> parts) {
+    var result =
+        Stream.of(type.getGenericInterfaces())
+            .filter(ReleasedRecordsTest::isOwn)
+            .map(this::arguments)
+            .distinct()
+            .collect(Collectors.joining());
+    lines.add("%s %s%s %s".formatted(kind, name(type), result, parts.toList()));
+  }
+
+  private String arguments(Type type) {
+    return type instanceof ParameterizedType generic
+        ? Stream.of(generic.getActualTypeArguments())
+            .map(this::visit)
+            .collect(Collectors.joining(", ", "<", ">"))
+        : "";
+  }
+
+  private static <E extends AnnotatedElement> Stream<E> released(E[] all) {
+    return Stream.of(all)
+        .filter(
+            each ->
+                !each.isAnnotationPresent(Since.class)
+                    || each.getAnnotation(Since.class).value() <= Since.FIRST);
+  }
+
+  private static boolean isOwn(Type type) {
+    return type.getTypeName().startsWith("ninebark.");
+  }
+
+  /** Returns a name without packages, so that classes can move. */
+  private static String name(Type type) {
+    return type.getTypeName().replaceAll("\\w+\\.", "");
+  }
+}
