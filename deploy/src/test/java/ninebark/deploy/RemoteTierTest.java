@@ -155,6 +155,17 @@ class RemoteTierTest {
   }
 
   @Test
+  void a_drain_reports_an_offline_provider() throws Exception {
+    offload("old");
+    var _ = saveKey();
+    tiers.succeed("drain", "COLD");
+    link.cut();
+    awaitListed("COLD fails: ");
+    link.repair();
+    Waiting.awaitAsserted(StoreTiers.TIMEOUT, () -> tiers.succeed("list"));
+  }
+
+  @Test
   void without_its_provider_a_tier_takes_uploads_and_refuses_only_remote_reads() throws Exception {
     offload("old");
     assertThat(tiers.run("list")).startsWith("1 ").contains("keys backup");

@@ -109,6 +109,14 @@ final class TierFolder implements AutoCloseable {
         && setup.isBackgroundLeader().getAsBoolean();
   }
 
+  /**
+   * Fails if the provider is offline or refuses reads. A folder that was taken over can still be
+   * drained.
+   */
+  void requireReachable() throws IOException {
+    var _ = FolderClaim.read(provider, tiers.cipher, tier.epoch());
+  }
+
   /** Uploads changes, then frees their shards. Returns true if more is waiting. */
   boolean upload(Semaphore memory) throws IOException, InterruptedException {
     FolderClaim.requireNewest(provider, tier);

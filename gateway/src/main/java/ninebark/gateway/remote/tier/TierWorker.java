@@ -108,6 +108,9 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
           tiers.delete(tier.get());
           LOG.info("tier {}: removed", folder.tier.name());
         }
+        if (tier.get().stage() == Tier.Stage.DRAINING) {
+          folder.requireReachable();
+        }
         boolean hasMore = tier.get().isWritable() && folder.upload(memory);
         TierStatus.saveFailure(tiers, folder.tier, Optional.empty());
         return hasMore ? Duration.ZERO : setup.interval;
