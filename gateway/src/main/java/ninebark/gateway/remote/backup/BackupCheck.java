@@ -84,17 +84,21 @@ final class BackupCheck {
 
   /** Returns true daily, and once after the retention of a locked backup was changed. */
   static boolean isDue(BackupPlan plan, BackupState state, Instant now) throws IOException {
-    return state.written(plan).completeUntil().isPresent()
-        && state
-            .checked(plan)
-            .map(
-                last ->
-                    Duration.between(last.time(), now).abs().compareTo(INTERVAL) >= 0
-                        || (plan.hasObjectLock()
-                            && last.time().isBefore(plan.requested())
-                            && plan.requested().isBefore(now)
-                            && !last.locks().keep().equals(plan.keep())))
-            .orElse(true);
+    return state.written(plan).completeUntil().isPresent() && isOutdated(plan, state, now);
+  }
+
+  /** Returns true if a check is due, also for an archive that was never complete. */
+  static boolean isOutdated(BackupPlan plan, BackupState state, Instant now) throws IOException {
+    return state
+        .checked(plan)
+        .map(
+            last ->
+                Duration.between(last.time(), now).abs().compareTo(INTERVAL) >= 0
+                    || (plan.hasObjectLock()
+                        && last.time().isBefore(plan.requested())
+                        && plan.requested().isBefore(now)
+                        && !last.locks().keep().equals(plan.keep())))
+        .orElse(true);
   }
 
   /** Compacts no younger pack. */

@@ -72,6 +72,15 @@ public final class PartialBackup {
         checked.map(BackupState.Checked::storedBytes).orElse(0L));
   }
 
+  /** Returns true daily from the first manifest on, and after the clock was set back. */
+  public static boolean isCheckDue(
+      Index index, DataCipher cipher, String tier, ProviderAccess access, Instant now)
+      throws IOException {
+    var state = new BackupState(index, cipher, Optional.of(tier));
+    var plan = new BackupPlan(access, Duration.ZERO, false, Instant.EPOCH);
+    return state.written(plan).head().isPresent() && BackupCheck.isOutdated(plan, state, now);
+  }
+
   /** Writes a manifest if anything has changed, and returns its writer. */
   public ManifestWriter write(Instant now) throws IOException {
     boolean _ = writer.write(plan, now);

@@ -33,7 +33,6 @@ import org.slf4j.LoggerFactory;
 public final class TierWorker implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TierWorker.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration CHECK_INTERVAL = Duration.ofDays(1);
   private static final Duration CHECK_POLL_INTERVAL = Duration.ofMinutes(1);
   private static final Duration CHECK_RETRY_DELAY = Duration.ofHours(1);
 
@@ -158,13 +157,9 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
   private Duration checkIfDue() throws IOException, InterruptedException {
     var delay = CHECK_POLL_INTERVAL;
     for (var tier : setup.isBackgroundLeader.getAsBoolean() ? tiers.all() : List.<Tier>of()) {
-      var progress = TierStatus.progress(tiers, tier);
       if (tier.stage() != Tier.Stage.REMOVING
-          && progress.head().isPresent()
-          && progress
-              .checked()
-              .filter(last -> last.plus(CHECK_INTERVAL).isAfter(tiers.clock.instant()))
-              .isEmpty()) {
+          && PartialBackup.isCheckDue(
+              tiers.index, tiers.cipher, tier.name(), tier.access(), tiers.clock.instant())) {
         try {
           check(tier.name(), false, new Transcript());
         } catch (IOException failure) {

@@ -445,6 +445,18 @@ class BackupTest {
   }
 
   @Test
+  void a_tier_is_due_for_a_check_after_the_clock_is_set_back() throws Exception {
+    var tier = new PartialBackup(source().ofTier("COLD"), cipher, plan.access(), provider, KEEP);
+    var _ = tier.write(now);
+    var ahead = now.plus(Duration.ofDays(400));
+    tier.check(false, Duration.ZERO, true, () -> true, new Transcript(), ahead);
+    assertThat(PartialBackup.isCheckDue(store.index(), cipher, "COLD", plan.access(), ahead))
+        .isFalse();
+    assertThat(PartialBackup.isCheckDue(store.index(), cipher, "COLD", plan.access(), now))
+        .isTrue();
+  }
+
+  @Test
   void each_moment_is_locked_for_the_retention_after_that_is_lowered_or_raised() throws Exception {
     for (int days : List.of(100, 3, 40)) {
       var keep = Duration.ofDays(days);
