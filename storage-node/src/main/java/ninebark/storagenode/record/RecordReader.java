@@ -52,7 +52,7 @@ public final class RecordReader {
   }
 
   /** Reads a number of elements, of which each has at least one byte. */
-  int readCount() throws RecordDecodingException {
+  public int readCount() throws RecordDecodingException {
     long count = 0;
     for (int shift = 0; shift < 35; shift += 7) {
       int next = readByte();

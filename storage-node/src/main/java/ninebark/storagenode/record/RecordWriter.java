@@ -69,7 +69,7 @@ public final class RecordWriter extends OutputStream {
   }
 
   /** Writes 7 bits a byte, the lowest first; all bytes but the last have the highest bit set. */
-  void writeCount(int count) {
+  public void writeCount(int count) {
     int left = count;
     while (left > 0x7f) {
       write(left | 0x80);

@@ -1,11 +1,9 @@
 package ninebark.gateway.remote.archive;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +23,7 @@ import ninebark.gateway.remote.provider.Provider;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
+import ninebark.storagenode.record.RecordReader;
 
 /**
  * Reads an archive, and verifies what it returns. Missing or changed bytes cause a {@link
@@ -39,6 +38,9 @@ public final class Archive {
   private static final int MAX_FOREIGN_MANIFESTS = 10;
 
   private static final int MAX_FOREIGN_PACKS = 10_000;
+
+  /** Keeps one {@link PackSizes} within a tenth of the heap. A check has up to four. */
+  private static final long MAX_PACKS = Runtime.getRuntime().maxMemory() / 256;
 
   private final Provider provider;
   private final DataCipher cipher;
@@ -134,21 +136,65 @@ public final class Archive {
     return list(ArchiveFormat.PACKS, ArchiveFormat::packOf, (_, _) -> true);
   }
 
+  /** Receives the packs of a listing. */
+  public interface PackVisitor {
+    void visit(StripeId pack, Provider.Listed object) throws IOException;
+  }
+
+  /** Makes packs readable that a later version or a delete marker covers. */
+  public void findHiddenPacks() throws IOException {
+    forEachPack(Provider.Listed::isHidden, (_, _) -> {});
+  }
+
+  /** Lists the lengths of the packs, and shows each pack to the visitor. */
+  public PackSizes packLengths(PackVisitor visitor) throws IOException {
+    var lengths = new PackSizes();
+    forEachPack(
+        _ -> true,
+        (pack, object) -> {
+          lengths.put(pack, object.length());
+          if (lengths.count() > MAX_PACKS) {
+            throw new IOException(
+                "archive: has more than the %d packs that fit into this heap; raise -Xmx in NINEBARK_JAVA_OPTS"
+                    .formatted(MAX_PACKS));
+          }
+          visitor.visit(pack, object);
+        });
+    return lengths;
+  }
+
   /**
-   * Lists all wanted packs of the {@link ManifestWriter}, but a limited number of others. So
+   * Visits each pending pack once, and removes it. Packs that the provider does not list stay
+   * pending.
+   */
+  public void drain(PackSizes pending, PackVisitor visitor) throws IOException {
+    if (pending.count() > 0) {
+      forEachPack(
+          _ -> true,
+          (pack, object) -> {
+            if (pending.remove(pack)) {
+              visitor.visit(pack, object);
+            }
+          });
+    }
+  }
+
+  /**
+   * Streams all wanted packs of the {@link ManifestWriter}, but a limited number of others. So
    * planted names cannot fill the heap.
    */
-  public NavigableMap<StripeId, Provider.Listed> packs(Predicate<Provider.Listed> isWanted)
+  private void forEachPack(Predicate<Provider.Listed> isWanted, PackVisitor visitor)
       throws IOException {
     var foreign = new HashSet<StripeId>();
-    return list(
+    Predicate<StripeId> isAdmitted =
+        pack ->
+            names.isAuthentic(pack)
+                || foreign.contains(pack)
+                || (foreign.size() < MAX_FOREIGN_PACKS && foreign.add(pack));
+    provider.forEach(
         ArchiveFormat.PACKS,
-        ArchiveFormat::packOf,
-        (pack, object) ->
-            isWanted.test(object)
-                && (names.isAuthentic(pack)
-                    || foreign.contains(pack)
-                    || (foreign.size() < MAX_FOREIGN_PACKS && foreign.add(pack))));
+        isWanted.and(object -> ArchiveFormat.packOf(object.name()).filter(isAdmitted).isPresent()),
+        object -> visitor.visit(ArchiveFormat.packOf(object.name()).orElseThrow(), object));
   }
 
   private <K extends Comparable<K>> NavigableMap<K, Provider.Listed> list(
@@ -248,8 +294,7 @@ public final class Archive {
               + found.time()
               + ", the backup was still catching up: objects may be missing or older");
     }
-    // The listing makes hidden packs readable.
-    var _ = packs(Provider.Listed::isHidden);
+    findHiddenPacks();
     return found;
   }
 
@@ -269,26 +314,33 @@ public final class Archive {
   /**
    * Returns the packs that a manifest references, each with the end of its last referenced range.
    */
-  public Map<StripeId, Integer> packsOf(Manifest manifest) throws IOException {
-    var ends = new HashMap<StripeId, Integer>();
+  public PackSizes packsOf(Manifest manifest) throws IOException {
+    var ends = new PackSizes();
     Consumer<PackRange> add = range -> ends.merge(range.pack(), range.end(), Math::max);
     manifest.settings().forEach(add);
     settings(manifest).ranges().forEach(add);
     for (var run : manifest.runs()) {
       run.table().forEach(add);
-      read(ArchiveFormat.TABLE, run.table())
-          .packs()
-          .forEach((pack, end) -> ends.merge(pack, end, Math::max));
+      RunTableFormat.readPacks(table(run), ends);
     }
     return ends;
   }
 
   <T> T read(ArchiveFormat<T> format, List<PackRange> ranges) throws IOException {
-    var sealed = new ByteArrayOutputStream();
+    return format.open(cipher, ArchiveFormat.name(ranges.getFirst().pack()), join(ranges));
+  }
+
+  RecordReader table(Manifest.Run run) throws IOException {
+    return ArchiveFormat.TABLE.openLarge(
+        cipher, ArchiveFormat.name(run.table().getFirst().pack()), join(run.table()));
+  }
+
+  private byte[] join(List<PackRange> ranges) throws IOException {
+    var joined = ByteBuffer.allocate(ranges.stream().mapToInt(PackRange::length).sum());
     for (var range : ranges) {
-      sealed.writeBytes(read(range));
+      joined.put(read(range));
     }
-    return format.open(cipher, ArchiveFormat.name(ranges.getFirst().pack()), sealed.toByteArray());
+    return joined.array();
   }
 
   /** Reads a range. Neighbouring ranges share requests. */

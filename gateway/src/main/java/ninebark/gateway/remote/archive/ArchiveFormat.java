@@ -3,6 +3,7 @@ package ninebark.gateway.remote.archive;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -23,6 +24,7 @@ import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.record.RecordCodec;
+import ninebark.storagenode.record.RecordReader;
 
 /**
  * The names and bytes of an archive. Pure, except for random nonces.
@@ -112,10 +114,19 @@ public final class ArchiveFormat<T> {
   }
 
   public byte[] seal(DataCipher root, T value) throws IOException {
+    return sealStream(root, out -> out.write(codec.encode(value)));
+  }
+
+  /** Writes the bytes of a record. */
+  interface Encoder {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  byte[] sealStream(DataCipher root, Encoder encoder) throws IOException {
     var compressed = new ByteArrayOutputStream();
     try (var deflater = new Deflater(Deflater.BEST_SPEED);
         var zlib = new DeflaterOutputStream(compressed, deflater)) {
-      zlib.write(codec.encode(value));
+      encoder.writeTo(zlib);
     }
     var encrypted = keyOf(root, kind).encrypt(compressed.toByteArray());
     return ByteBuffer.allocate(HEAD.length + encrypted.length).put(HEAD).put(encrypted).array();
@@ -123,20 +134,35 @@ public final class ArchiveFormat<T> {
 
   /** Authenticates a record before it is parsed. The name is for messages. */
   public T open(DataCipher root, String name, byte[] sealed) throws IOException {
+    try (var zlib = inflate(decrypt(root, name, sealed))) {
+      return codec.decode(zlib.readAllBytes());
+    }
+  }
+
+  /** Authenticates a large record. Inflates twice, so that the heap holds only one copy. */
+  RecordReader openLarge(DataCipher root, String name, byte[] sealed) throws IOException {
+    var compressed = decrypt(root, name, sealed);
+    try (var counted = inflate(compressed);
+        var zlib = inflate(compressed)) {
+      var bytes = new byte[Math.toIntExact(counted.transferTo(OutputStream.nullOutputStream()))];
+      return new RecordReader(bytes, 0, zlib.readNBytes(bytes, 0, bytes.length));
+    }
+  }
+
+  private static InflaterInputStream inflate(byte[] compressed) {
+    return new InflaterInputStream(new ByteArrayInputStream(compressed));
+  }
+
+  private byte[] decrypt(DataCipher root, String name, byte[] sealed) throws IOException {
     if (sealed.length < HEAD.length + DataCipher.OVERHEAD_BYTES
         || !Arrays.equals(sealed, 0, HEAD.length, HEAD, 0, HEAD.length)) {
       throw new DamagedObjectException(
           name, "found other bytes, expected version 1 of the archive format");
     }
-    byte[] compressed;
     try {
-      compressed =
-          keyOf(root, kind).decrypt(Arrays.copyOfRange(sealed, HEAD.length, sealed.length));
+      return keyOf(root, kind).decrypt(Arrays.copyOfRange(sealed, HEAD.length, sealed.length));
     } catch (WrongKeyException _) {
       throw new DamagedObjectException(name, "was changed, or needs another or a newer root key");
-    }
-    try (var zlib = new InflaterInputStream(new ByteArrayInputStream(compressed))) {
-      return codec.decode(zlib.readAllBytes());
     }
   }
 }

@@ -151,7 +151,7 @@ public final class Catalog {
 
     private void open() throws IOException {
       try {
-        pages.addAll(archive.read(ArchiveFormat.TABLE, run.table()).pages());
+        pages.addAll(RunTableFormat.readPages(archive.table(run)));
       } catch (DamagedObjectException lost) {
         damage.accept(
             "%s, so %d records of the catalog are unknown"

@@ -41,7 +41,7 @@ public record Manifest(
   public record Run(List<PackRange> table, long entryCount) {}
 
   /**
-   * The pages of a run.
+   * The pages of a run. {@link RunTableFormat} must follow each change of this record.
    *
    * @param packs the end of the last referenced range in each pack
    */

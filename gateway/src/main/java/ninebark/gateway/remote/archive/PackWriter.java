@@ -71,7 +71,16 @@ final class PackWriter {
   }
 
   <T> List<PackRange> add(ArchiveFormat<T> format, T value) throws IOException {
-    var sealed = format.seal(archive.cipher(), value);
+    return addPieces(format.seal(archive.cipher(), value));
+  }
+
+  List<PackRange> addTable(List<Manifest.PageReference> pages, PackSizes ends) throws IOException {
+    return addPieces(
+        ArchiveFormat.TABLE.sealStream(
+            archive.cipher(), out -> RunTableFormat.write(out, pages, ends)));
+  }
+
+  private List<PackRange> addPieces(byte[] sealed) throws IOException {
     var ranges = new ArrayList<PackRange>();
     for (int at = 0; at < sealed.length; at += PIECE_BYTES) {
       ranges.add(add(Arrays.copyOfRange(sealed, at, Math.min(sealed.length, at + PIECE_BYTES))));

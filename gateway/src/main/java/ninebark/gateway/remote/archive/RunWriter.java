@@ -2,11 +2,8 @@ package ninebark.gateway.remote.archive;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.RecordCodec;
 
 /** Writes one sorted run of the catalog. Threads: one. */
@@ -17,7 +14,7 @@ final class RunWriter {
   private final PackWriter packs;
   private final List<CatalogEntry> page = new ArrayList<>();
   private final List<Manifest.PageReference> pages = new ArrayList<>();
-  private final Map<StripeId, Integer> ends = new HashMap<>();
+  private final PackSizes ends = new PackSizes();
   private int pageBytes;
   private long entryCount;
 
@@ -59,8 +56,6 @@ final class RunWriter {
     endPage();
     return pages.isEmpty()
         ? Optional.empty()
-        : Optional.of(
-            new Manifest.Run(
-                packs.add(ArchiveFormat.TABLE, new Manifest.RunTable(pages, ends)), entryCount));
+        : Optional.of(new Manifest.Run(packs.addTable(pages, ends), entryCount));
   }
 }

@@ -5,22 +5,24 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Catalog;
 import ninebark.gateway.remote.archive.CatalogEntry.Item;
 import ninebark.gateway.remote.archive.CatalogEntry.Member;
 import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.archive.PackSizes;
 import ninebark.gateway.remote.provider.DamagedObjectException;
 import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
@@ -39,6 +41,7 @@ final class BackupCheck {
   private static final int READ_DAYS = 30;
 
   private static final Duration INTERVAL = Duration.ofDays(1);
+  private static final int INDEX_PAGE = 500;
   private static final int SAMPLE_COUNT = 20;
   private static final int SMALL_PACK_BYTES = 1 << 20;
 
@@ -55,13 +58,14 @@ final class BackupCheck {
   private final Set<StripeId> damaged = new HashSet<>();
 
   /** The bytes of objects that the newest manifest needs in each pack. */
-  private final Map<StripeId, Long> liveBytes = new HashMap<>();
+  private final PackSizes liveBytes = new PackSizes();
 
   /** Members for the trial restore, in an order that differs with each check. */
   private final NavigableMap<UUID, Member> sample = new TreeMap<>();
 
   private long versionCount;
   private long readBytes;
+  private int deletedCount;
   private Duration minimumAge = Duration.ZERO;
   private PartialBackup.Permission permission = () -> true;
 
@@ -114,7 +118,14 @@ final class BackupCheck {
     // In this order, each is at least as new as what references it.
     var written = state.written(plan);
     var manifests = archive.manifests();
-    var packs = archive.packs(_ -> true);
+    var hidden = new PackSizes();
+    var packs =
+        archive.packLengths(
+            (pack, object) -> {
+              if (object.isHidden()) {
+                hidden.put(pack, object.length());
+              }
+            });
     var prunedBefore = last.map(BackupState.Checked::oldest).orElse(Instant.EPOCH);
     var head = archive.newest(manifests.navigableKeySet(), transcript::problem);
     var withheld =
@@ -143,14 +154,20 @@ final class BackupCheck {
     }
     var kept = new KeptManifests(archive, head.get(), transcript);
     kept.read(manifests.navigableKeySet(), plan.keep(), prunedBefore);
-    manifests.tailMap(kept.oldest()).values().forEach(this::checkNotHidden);
-    for (var pack : kept.packs().entrySet()) {
-      checkPack(
-          pack.getKey(), pack.getValue(), Optional.ofNullable(packs.get(pack.getKey())), readsAll);
+    manifests.tailMap(kept.oldest()).values().stream()
+        .filter(Provider.Listed::isHidden)
+        .map(Provider.Listed::name)
+        .forEach(this::reportHidden);
+    hidden.stream()
+        .filter(kept.packs()::contains)
+        .map(ArchiveFormat::name)
+        .forEach(this::reportHidden);
+    for (var pack : kept.packs()) {
+      checkPack(pack, kept.packs().find(pack).orElseThrow(), packs.find(pack), readsAll);
     }
-    checkCatalog(head.get(), packs.keySet());
-    restoreSample();
     var locks = extendLocks(new LockExtension(archive, plan, manifests, packs), head.get(), kept);
+    checkCatalog(head.get(), packs);
+    restoreSample();
     boolean isKeySaved = state.isRootKeySaved(isRootKeySavedHere);
     if (!isKeySaved) {
       transcript.note(
@@ -169,41 +186,37 @@ final class BackupCheck {
             .formatted(
                 Amounts.count(kept.count(), "manifest"),
                 kept.oldest(),
-                Amounts.count(kept.packs().size(), "pack"),
+                Amounts.count(kept.packs().count(), "pack"),
                 Amounts.count(versionCount, "version"),
                 Amounts.bytes(readBytes),
                 Amounts.count(sample.size(), "sample")));
     if (mayPrune) {
       // Newer packs may belong to a manifest that is being written.
-      packs
-          .keySet()
-          .removeIf(
-              pack ->
-                  kept.packs().containsKey(pack) || !pack.created().isBefore(head.get().time()));
+      for (var pack : packs) {
+        if (kept.packs().contains(pack) || !pack.created().isBefore(head.get().time())) {
+          packs.remove(pack);
+        }
+      }
       prune(manifests.headMap(kept.oldest()), packs);
     }
   }
 
-  private void checkNotHidden(Provider.Listed object) {
-    if (object.isHidden()) {
-      transcript.problem(
-          object.name()
-              + ": was overwritten or deleted; its first version is used. Replace the provider's access key");
-    }
+  private void reportHidden(String name) {
+    transcript.problem(
+        name
+            + ": was overwritten or deleted; its first version is used. Replace the provider's access key");
   }
 
-  private void checkPack(
-      StripeId pack, long minLength, Optional<Provider.Listed> listed, boolean readsAll)
+  private void checkPack(StripeId pack, long minLength, OptionalLong length, boolean readsAll)
       throws IOException {
-    listed.ifPresent(this::checkNotHidden);
     try {
-      if (listed.isEmpty() || listed.get().length() < minLength) {
+      if (length.isEmpty() || length.getAsLong() < minLength) {
         throw new DamagedObjectException(
-            ArchiveFormat.name(pack), listed.isEmpty() ? "is missing" : "is truncated");
+            ArchiveFormat.name(pack), length.isEmpty() ? "is missing" : "is truncated");
       }
       if (readsAll || needsReading(pack)) {
-        archive.verify(pack, listed.get().length());
-        readBytes += listed.get().length();
+        archive.verify(pack, length.getAsLong());
+        readBytes += length.getAsLong();
         transcript.setProgress(Amounts.bytes(readBytes) + " read");
       }
     } catch (DamagedObjectException lost) {
@@ -225,7 +238,7 @@ final class BackupCheck {
     return ChronoUnit.DAYS.between(Instant.EPOCH, time);
   }
 
-  private void checkCatalog(Manifest head, Set<StripeId> listed) throws IOException {
+  private void checkCatalog(Manifest head, PackSizes listed) throws IOException {
     try {
       var settings = archive.settings(head);
       var catalog = new Catalog(archive, head.runs(), transcript::problem);
@@ -249,11 +262,11 @@ final class BackupCheck {
     }
   }
 
-  private void checkItem(String name, Item item, Set<StripeId> listed) {
+  private void checkItem(String name, Item item, PackSizes listed) {
     versionCount += item instanceof Item.Version || item instanceof Item.Marker ? 1 : 0;
     for (var member : item.members()) {
       var pack = member.range().pack();
-      liveBytes.merge(pack, (long) member.range().length(), Long::sum);
+      liveBytes.merge(pack, member.range().length(), Long::sum);
       if (!listed.contains(pack)) {
         damaged.add(pack);
       }
@@ -294,19 +307,18 @@ final class BackupCheck {
     }
   }
 
-  private void save(Map<StripeId, Provider.Listed> packs, Instant oldest, BackupState.Locks locks)
-      throws IOException {
+  private void save(PackSizes packs, Instant oldest, BackupState.Locks locks) throws IOException {
     long problemCount = transcript.page(Integer.MAX_VALUE).problemCount();
     var sparse =
-        liveBytes.keySet().stream()
-            .filter(
-                pack -> packs.containsKey(pack) && pack.created().isBefore(now.minus(plan.keep())))
+        liveBytes.stream()
+            .filter(pack -> packs.contains(pack) && pack.created().isBefore(now.minus(plan.keep())))
             .filter(pack -> pack.created().isBefore(now.minus(minimumAge)))
             .filter(
                 pack ->
-                    2 * liveBytes.get(pack) < Math.max(SMALL_PACK_BYTES, packs.get(pack).length()));
+                    2 * liveBytes.find(pack).orElseThrow()
+                        < Math.max(SMALL_PACK_BYTES, packs.find(pack).orElseThrow()));
     var neededFirst =
-        damaged.stream().sorted(Comparator.comparing(pack -> !liveBytes.containsKey(pack)));
+        damaged.stream().sorted(Comparator.comparing(pack -> !liveBytes.contains(pack)));
     state.save(
         new BackupState.Checked(
             plan.access().url(),
@@ -318,35 +330,36 @@ final class BackupCheck {
             oldest,
             locks,
             versionCount,
-            packs.values().stream().mapToLong(Provider.Listed::length).sum()));
+            packs.totalBytes()));
   }
 
-  private void prune(Map<Instant, Provider.Listed> manifests, Map<StripeId, Provider.Listed> packs)
-      throws IOException {
+  private void prune(Map<Instant, Provider.Listed> manifests, PackSizes packs) throws IOException {
     // The index points into the packs of a tier.
-    Query.FindKnownStripes.inPages(state.index(), packs.keySet()).forEach(packs::remove);
-    int deleted = 0;
+    for (var pages = packs.stream().gather(Gatherers.windowFixed(INDEX_PAGE)).iterator();
+        pages.hasNext(); ) {
+      Query.FindKnownStripes.inPages(state.index(), pages.next()).forEach(packs::remove);
+    }
+    int all = manifests.size() + packs.count();
     for (var each : manifests.entrySet()) {
-      deleted += delete(each.getKey(), each.getValue()) ? 1 : 0;
+      delete(each.getKey(), each.getValue());
     }
-    for (var each : packs.entrySet()) {
-      deleted += delete(each.getKey().created(), each.getValue()) ? 1 : 0;
-    }
-    int all = manifests.size() + packs.size();
+    archive.drain(packs, (pack, object) -> delete(pack.created(), object));
     if (all > 0) {
       transcript.note(
           "Pruned %d of %s.%s"
               .formatted(
-                  deleted,
+                  deletedCount,
                   Amounts.count(all, "unneeded object"),
-                  deleted < all
+                  deletedCount < all
                       ? " The others are locked, or the access key may not delete."
                       : ""));
     }
   }
 
-  private boolean delete(Instant created, Provider.Listed object) throws IOException {
-    return plan.lockedUntil(created).filter(now::isBefore).isEmpty()
-        && archive.provider().delete(object);
+  private void delete(Instant created, Provider.Listed object) throws IOException {
+    if (plan.lockedUntil(created).filter(now::isBefore).isEmpty()
+        && archive.provider().delete(object)) {
+      deletedCount++;
+    }
   }
 }

@@ -93,8 +93,7 @@ final class BackupWriter {
         archive
             .newest(archive.manifests().navigableKeySet(), LOG::warn)
             .filter(found -> found.store().equals(source.store()));
-    // The listing makes hidden packs readable.
-    var _ = archive.packs(Provider.Listed::isHidden);
+    archive.findHiddenPacks();
     head = before.head();
     withheld =
         head.filter(newest.map(Manifest::time).orElse(Instant.MIN)::isBefore).or(before::withheld);

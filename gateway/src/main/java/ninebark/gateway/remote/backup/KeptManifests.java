@@ -3,8 +3,6 @@ package ninebark.gateway.remote.backup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -15,8 +13,8 @@ import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.archive.ManifestWriter;
+import ninebark.gateway.remote.archive.PackSizes;
 import ninebark.gateway.remote.provider.DamagedObjectException;
-import ninebark.storagenode.StripeId;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -29,7 +27,7 @@ final class KeptManifests {
 
   private final Archive archive;
   private final Transcript transcript;
-  private final Map<StripeId, Long> minLengths = new HashMap<>();
+  private final PackSizes minLengths = new PackSizes();
   private final NavigableMap<Instant, Duration> retentions = new TreeMap<>();
   private Manifest oldest;
   private boolean isIntact = true;
@@ -89,11 +87,11 @@ final class KeptManifests {
   /** Adds the packs that a manifest has from predecessors that are not read. */
   private void addInherited() throws IOException {
     try {
-      archive
-          .packsOf(oldest)
-          .forEach(
-              (pack, end) ->
-                  minLengths.merge(pack, (long) end + ArchiveFormat.TRAILER_BYTES, Math::max));
+      var ends = archive.packsOf(oldest);
+      for (var pack : ends) {
+        minLengths.merge(
+            pack, ends.find(pack).orElseThrow() + ArchiveFormat.TRAILER_BYTES, Math::max);
+      }
     } catch (DamagedObjectException lost) {
       transcript.problem(lost.getMessage());
       isIntact = false;
@@ -101,7 +99,7 @@ final class KeptManifests {
   }
 
   /** Returns the needed packs, each with its least length. */
-  Map<StripeId, Long> packs() {
+  PackSizes packs() {
     return minLengths;
   }
 

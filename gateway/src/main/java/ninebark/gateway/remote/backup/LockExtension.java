@@ -6,18 +6,16 @@ import java.time.Instant;
 import java.util.Map;
 import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.Manifest;
+import ninebark.gateway.remote.archive.PackSizes;
 import ninebark.gateway.remote.provider.Provider;
-import ninebark.storagenode.StripeId;
+import ninebark.storagenode.units.Amounts;
 
 /**
  * Extends locks at the provider. Invariant: each kept moment and its packs are locked for the
  * current retention.
  */
 record LockExtension(
-    Archive archive,
-    BackupPlan plan,
-    Map<Instant, Provider.Listed> manifests,
-    Map<StripeId, Provider.Listed> packs) {
+    Archive archive, BackupPlan plan, Map<Instant, Provider.Listed> manifests, PackSizes packs) {
   /** Leaves a third of the margin for checks that fail. */
   private static final Duration INTERVAL = BackupPlan.LOCK_MARGIN.multipliedBy(2).dividedBy(3);
 
@@ -36,11 +34,10 @@ record LockExtension(
       return last;
     }
     boolean needsAll = !moments.isEmpty() || isShort(last.keep());
-    for (var pack : needsAll ? kept.packs().keySet() : archive.packsOf(head).keySet()) {
-      if (packs.containsKey(pack)) {
-        archive.provider().lock(packs.get(pack), plan.lockedUntil(now).orElseThrow());
-      }
-    }
+    var pending = listedOf(needsAll ? kept.packs() : archive.packsOf(head));
+    archive.drain(
+        pending,
+        (_, object) -> archive.provider().lock(object, plan.lockedUntil(now).orElseThrow()));
     for (var time : moments) {
       if (time.plus(plan.keep()).isAfter(now)) {
         archive
@@ -50,7 +47,17 @@ record LockExtension(
                 plan.lockedUntil(time.isAfter(now) ? now : time).orElseThrow());
       }
     }
+    if (pending.count() > 0) {
+      throw new IOException(
+          "the provider no longer lists " + Amounts.count(pending.count(), "pack"));
+    }
     return new BackupState.Locks(now, head.time(), plan.keep());
+  }
+
+  private PackSizes listedOf(PackSizes needed) {
+    var listed = new PackSizes();
+    needed.forEach(pack -> packs.find(pack).ifPresent(length -> listed.put(pack, length)));
+    return listed;
   }
 
   private boolean isShort(Duration keep) {

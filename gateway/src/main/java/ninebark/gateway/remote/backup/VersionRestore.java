@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import ninebark.gateway.client.ParallelKeys;
@@ -14,8 +13,8 @@ import ninebark.gateway.remote.archive.Catalog;
 import ninebark.gateway.remote.archive.CatalogEntry;
 import ninebark.gateway.remote.archive.CatalogEntry.Item;
 import ninebark.gateway.remote.archive.CatalogEntry.Member;
+import ninebark.gateway.remote.archive.PackSizes;
 import ninebark.gateway.remote.provider.DamagedObjectException;
-import ninebark.gateway.remote.provider.Provider;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.parameter.ObjectEncryption;
 import ninebark.metadata.Bucket;
@@ -29,7 +28,6 @@ import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.Versioning;
-import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.units.Amounts;
@@ -54,7 +52,7 @@ final class VersionRestore {
   private final Optional<String> tier;
 
   private final Transcript transcript;
-  private final Map<StripeId, Provider.Listed> packs;
+  private final PackSizes packs;
   private final List<Fetched> batch = new ArrayList<>();
   private final Set<String> kmsKeys = new HashSet<>();
   private final Set<String> missingClasses = new HashSet<>();
@@ -77,7 +75,7 @@ final class VersionRestore {
       Transcript transcript)
       throws IOException {
     this.tier = tier;
-    packs = tier.isPresent() ? archive.packs(_ -> true) : Map.of();
+    packs = tier.isPresent() ? archive.packLengths((_, _) -> {}) : new PackSizes();
     this.target = target;
     this.archive = archive;
     this.catalog = catalog;
@@ -286,7 +284,7 @@ final class VersionRestore {
     if (tier.isEmpty() || member.stripe().isEmpty()) {
       return archive.read(range);
     }
-    if (!packs.containsKey(range.pack()) || packs.get(range.pack()).length() < range.end()) {
+    if (packs.find(range.pack()).orElse(0) < range.end()) {
       throw new DamagedObjectException(ArchiveFormat.name(range.pack()), "is missing or truncated");
     }
     return new byte[0];

@@ -44,6 +44,17 @@ public interface Provider extends AutoCloseable {
     return list(prefix).stream().filter(isWanted).toList();
   }
 
+  /** Receives the objects of a listing. */
+  interface Visitor {
+    void visit(Listed object) throws IOException;
+  }
+
+  /**
+   * Streams the wanted objects. The visitor may lock or delete the objects that it has received. A
+   * hostile provider may repeat names, in any order.
+   */
+  void forEach(String prefix, Predicate<Listed> isWanted, Visitor visitor) throws IOException;
+
   /** Deletes an object. Returns false if a lock or a missing right prevents that. */
   boolean delete(Listed object) throws IOException;
 

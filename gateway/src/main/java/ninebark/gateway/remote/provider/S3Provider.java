@@ -235,34 +235,70 @@ public final class S3Provider implements Provider {
 
   @Override
   public List<Listed> list(String prefix, Predicate<Listed> isWanted) throws IOException {
-    boolean hasVersions = hasSetting("versioning", "Status");
-    var all = call(() -> list(prefix, hasVersions, isWanted));
-    all.stream()
-        .filter(Listed::isHidden)
-        .forEach(object -> object.version().ifPresent(id -> originals.put(object.name(), id)));
-    return all;
+    var found = new TreeMap<String, Listed>();
+    forEach(prefix, isWanted, object -> putLimited(found, object.name(), object));
+    return List.copyOf(found.values());
   }
 
-  private List<Listed> list(String prefix, boolean hasVersions, Predicate<Listed> isWanted)
+  private <T> void putLimited(Map<String, T> byName, String name, T value) throws IOException {
+    if (byName.size() >= MAX_LISTED && !byName.containsKey(name)) {
+      throw new IOException(
+          "%s: lists more than the %d objects that fit into this heap; raise -Xmx in NINEBARK_JAVA_OPTS"
+              .formatted(address.endpoint(), MAX_LISTED));
+    }
+    byName.put(name, value);
+  }
+
+  @Override
+  public void forEach(String prefix, Predicate<Listed> isWanted, Visitor visitor)
+      throws IOException {
+    boolean hasVersions = hasSetting("versioning", "Status");
+    var last = call(() -> visitAllButLast(prefix, hasVersions, isWanted, visitor));
+    if (last.isPresent()) {
+      visit(last.get(), visitor);
+    }
+  }
+
+  private void visit(Listed object, Visitor visitor) throws IOException {
+    if (object.isHidden() && object.version().isPresent()) {
+      putLimited(originals, object.name(), object.version().get());
+    }
+    visitor.visit(object);
+  }
+
+  /**
+   * Returns the last object. Each object waits for the next name, because older versions come
+   * later.
+   */
+  private Optional<Listed> visitAllButLast(
+      String prefix, boolean hasVersions, Predicate<Listed> isWanted, Visitor visitor)
       throws IOException, InterruptedException {
     var first =
         bucket()
             + (hasVersions ? "?versions=" : "?list-type=2")
             + "&prefix="
             + PercentCoding.encode(address.folder() + prefix);
-    var found = new TreeMap<String, Listed>();
+    Optional<Listed> last = Optional.empty();
     var marker = "";
-    long began = System.nanoTime();
-    while (found.size() < MAX_LISTED) {
+    // The visitor's time does not count: locking all packs may take days.
+    long waitedNanos = 0;
+    while (true) {
+      long began = System.nanoTime();
       var page = client.document(first + marker);
-      for (var element : page.all(hasVersions ? "Version" : "Contents")) {
-        // Older versions come later.
-        listed(element, prefix)
-            .filter(isWanted)
-            .ifPresent(object -> found.put(object.name(), object));
+      var objects =
+          page.all(hasVersions ? "Version" : "Contents").stream()
+              .flatMap(element -> listed(element, prefix).stream())
+              .filter(isWanted)
+              .toList();
+      waitedNanos += System.nanoTime() - began;
+      for (var object : objects) {
+        if (last.isPresent() && !last.get().name().equals(object.name())) {
+          visit(last.get(), visitor);
+        }
+        last = Optional.of(object);
       }
       if (!page.required("IsTruncated").equals("true")) {
-        return List.copyOf(found.values());
+        return last;
       }
       var before = marker;
       marker =
@@ -270,13 +306,10 @@ public final class S3Provider implements Provider {
               ? parameter("key-marker", page, "NextKeyMarker")
                   + parameter("version-id-marker", page, "NextVersionIdMarker")
               : parameter("continuation-token", page, "NextContinuationToken");
-      if (marker.equals(before) || System.nanoTime() - began > LIST_TIMEOUT.toNanos()) {
+      if (marker.equals(before) || waitedNanos > LIST_TIMEOUT.toNanos()) {
         throw new IOException(address.endpoint() + ": sends a listing without an end");
       }
     }
-    throw new IOException(
-        "%s: lists more than the %d objects that fit into this heap; raise -Xmx in NINEBARK_JAVA_OPTS"
-            .formatted(address.endpoint(), MAX_LISTED));
   }
 
   private static String parameter(String name, XmlElement page, String element) {

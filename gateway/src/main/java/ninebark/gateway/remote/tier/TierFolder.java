@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,6 +12,7 @@ import ninebark.gateway.remote.archive.Archive;
 import ninebark.gateway.remote.archive.ArchiveFormat;
 import ninebark.gateway.remote.archive.Manifest;
 import ninebark.gateway.remote.archive.ManifestWriter;
+import ninebark.gateway.remote.archive.PackSizes;
 import ninebark.gateway.remote.backup.PartialBackup;
 import ninebark.gateway.remote.backup.Transcript;
 import ninebark.gateway.remote.provider.Provider;
@@ -24,7 +24,6 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.ReferencePosition;
 import ninebark.storagenode.Deadline;
-import ninebark.storagenode.StripeId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -231,17 +230,17 @@ final class TierFolder implements AutoCloseable {
    * catalog's.
    */
   private void checkReferences(Transcript transcript) throws IOException {
-    var missing = new HashSet<StripeId>();
+    var missing = new PackSizes();
     for (var from = Optional.of(ReferencePosition.START); from.isPresent(); ) {
       var page = tiers.index.query(new Query.ListReferences(from.get(), PAGE));
       page.references().stream()
           .flatMap(row -> row.extents().stream())
           .filter(extent -> extent.isIn(tier.name()))
-          .forEach(extent -> missing.add(extent.stripe()));
+          .forEach(extent -> missing.put(extent.stripe(), extent.storedLength()));
       from = page.resumeFrom();
     }
-    archive().packs(_ -> true).keySet().forEach(missing::remove);
-    for (var pack : Query.FindKnownStripes.inPages(tiers.index, missing)) {
+    archive().drain(missing, (_, _) -> {});
+    for (var pack : Query.FindKnownStripes.inPages(tiers.index, missing.stream().toList())) {
       transcript.problem(ArchiveFormat.name(pack) + ": is missing, and the index references it");
     }
   }

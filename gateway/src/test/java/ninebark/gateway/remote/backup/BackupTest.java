@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.access.identities.IamResource;
@@ -269,7 +270,7 @@ class BackupTest {
     var referenced = new HashSet<StripeId>();
     for (var time : archive.manifests().keySet()) {
       var manifest = archive.manifest(time, _ -> {}).orElseThrow();
-      referenced.addAll(archive.packsOf(manifest).keySet());
+      archive.packsOf(manifest).forEach(referenced::add);
       referenced.addAll(manifest.newPacks().keySet());
     }
     assertThat(archive.packs().keySet()).isEqualTo(referenced);
@@ -474,13 +475,35 @@ class BackupTest {
     }
   }
 
+  @Test
+  void a_repeated_and_reversed_listing_prunes_each_unneeded_pack_once() throws Exception {
+    provider.streamed = all -> Stream.concat(all.reversed().stream(), all.stream()).toList();
+    put("salaries", "text");
+    backUp();
+    var needed = Set.copyOf(provider.objects.keySet());
+    provider.objects.put(ArchiveFormat.name(new StripeId(1, 1)), new byte[1]);
+    assertThat(check().toString()).contains("Pruned 1 of 1 ");
+    assertThat(provider.objects.keySet()).isEqualTo(needed);
+  }
+
+  @Test
+  void a_pack_that_leaves_the_listing_before_it_is_locked_is_reported() throws Exception {
+    plan = new BackupPlan(plan.access(), KEEP, true, now);
+    backUp();
+    provider.streamed =
+        all -> {
+          provider.streamed = _ -> List.of();
+          return all;
+        };
+    assertThat(check().toString()).contains("locks were not extended");
+  }
+
   private void assertLocked(Duration keep) throws IOException {
     var archive = new Archive(provider, cipher);
     for (var each : archive.manifests().tailMap(now.minus(keep)).entrySet()) {
       var end = each.getKey().plus(keep);
       assertThat(provider.locks.get(each.getValue().name())).isAfter(end);
-      for (var pack :
-          archive.packsOf(archive.manifest(each.getKey(), _ -> {}).orElseThrow()).keySet()) {
+      for (var pack : archive.packsOf(archive.manifest(each.getKey(), _ -> {}).orElseThrow())) {
         assertThat(provider.locks.get(ArchiveFormat.name(pack))).isAfter(end);
       }
     }

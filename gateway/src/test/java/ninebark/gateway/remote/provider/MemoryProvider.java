@@ -15,6 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** A provider in memory, whose objects a test may change. */
 public final class MemoryProvider implements Provider {
@@ -24,6 +26,9 @@ public final class MemoryProvider implements Provider {
 
   /** Changes that still get a response. The next one has its effect, but fails. */
   public final AtomicInteger changesLeft = new AtomicInteger(Integer.MAX_VALUE);
+
+  /** Changes each streamed listing. */
+  public UnaryOperator<List<Listed>> streamed = UnaryOperator.identity();
 
   private void respond() throws IOException {
     requestCount.incrementAndGet();
@@ -59,6 +64,14 @@ public final class MemoryProvider implements Provider {
         .filter(each -> each.getKey().startsWith(prefix))
         .map(each -> new Listed(each.getKey(), each.getValue().length, Optional.empty(), false))
         .toList();
+  }
+
+  @Override
+  public void forEach(String prefix, Predicate<Listed> isWanted, Visitor visitor)
+      throws IOException {
+    for (var object : streamed.apply(list(prefix, isWanted))) {
+      visitor.visit(object);
+    }
   }
 
   @Override

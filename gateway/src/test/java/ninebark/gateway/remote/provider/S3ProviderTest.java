@@ -1,5 +1,6 @@
 package ninebark.gateway.remote.provider;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
@@ -7,6 +8,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,11 +20,17 @@ class S3ProviderTest {
   private HttpServer server;
 
   private S3Provider responding(int status, String document) throws IOException {
+    return responding(status, _ -> document);
+  }
+
+  private S3Provider responding(int status, UnaryOperator<String> documentByUri)
+      throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {
           try (exchange) {
+            var document = documentByUri.apply(exchange.getRequestURI().toString());
             exchange.sendResponseHeaders(status, document.length());
             exchange.getResponseBody().write(document.getBytes(StandardCharsets.UTF_8));
           }
@@ -49,6 +58,28 @@ class S3ProviderTest {
       assertThatThrownBy(() -> provider.read("name", 0, 1))
           .hasMessageContaining(code)
           .matches(failure -> (failure instanceof DamagedObjectException) == isDamage);
+    }
+  }
+
+  @Test
+  void a_stream_has_only_the_oldest_version_of_a_name_that_spans_pages() throws IOException {
+    var version = "<Version><Key>%s</Key><VersionId>%s</VersionId><Size>1</Size></Version>";
+    var page =
+        "<List><Status>Enabled</Status><IsTruncated>%s</IsTruncated><NextKeyMarker>b</NextKeyMarker>"
+            + version
+            + version
+            + "</List>";
+    try (var provider =
+        responding(
+            200,
+            uri ->
+                uri.contains("key-marker")
+                    ? page.formatted(false, "b", "1", "c", "1")
+                    : page.formatted(true, "a", "1", "b", "2"))) {
+      var seen = new ArrayList<String>();
+      provider.forEach(
+          "", _ -> true, object -> seen.add(object.name() + object.version().orElseThrow()));
+      assertThat(seen).containsExactly("a1", "b1", "c1");
     }
   }
 
