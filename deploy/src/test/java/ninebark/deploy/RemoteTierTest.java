@@ -166,6 +166,15 @@ class RemoteTierTest {
   }
 
   @Test
+  void a_drain_reports_an_emptied_folder() throws Exception {
+    offload("old");
+    var _ = saveKey();
+    tiers.succeed("drain", "COLD");
+    stored().forEach(object -> atProvider.deleteObject(r -> r.bucket(cold).key(object.key())));
+    awaitListed("COLD fails: ");
+  }
+
+  @Test
   void without_its_provider_a_tier_takes_uploads_and_refuses_only_remote_reads() throws Exception {
     offload("old");
     assertThat(tiers.run("list")).startsWith("1 ").contains("keys backup");

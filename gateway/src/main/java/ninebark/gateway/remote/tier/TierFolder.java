@@ -109,11 +109,14 @@ final class TierFolder implements AutoCloseable {
   }
 
   /**
-   * Fails if the provider is offline or refuses reads. A folder that was taken over can still be
-   * drained.
+   * Fails if the provider is offline, refuses reads or has lost the folder. A folder that was taken
+   * over can still be drained.
    */
   void requireReachable() throws IOException {
-    var _ = FolderClaim.read(provider, tiers.cipher, tier.epoch());
+    if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
+      throw new IOException(
+          tier.access() + ": the ownership record in claims/ is missing or corrupt");
+    }
   }
 
   /** Uploads changes, then frees their shards. Returns true if more is waiting. */
