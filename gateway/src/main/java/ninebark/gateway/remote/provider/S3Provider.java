@@ -73,6 +73,9 @@ public final class S3Provider implements Provider {
   /** The versions of hidden objects, by name. */
   private final Map<String, String> originals = new ConcurrentHashMap<>();
 
+  /** Stays true: a bucket never loses versioning, but a request for the setting may be refused. */
+  private volatile boolean isVersioned;
+
   private interface Call<T> {
     T run() throws IOException, InterruptedException;
   }
@@ -252,8 +255,10 @@ public final class S3Provider implements Provider {
   @Override
   public void forEach(String prefix, Predicate<Listed> isWanted, Visitor visitor)
       throws IOException {
-    boolean hasVersions = hasSetting("versioning", "Status");
-    var last = call(() -> visitAllButLast(prefix, hasVersions, isWanted, visitor));
+    if (!isVersioned && hasSetting("versioning", "Status")) {
+      isVersioned = true;
+    }
+    var last = call(() -> visitAllButLast(prefix, isVersioned, isWanted, visitor));
     if (last.isPresent()) {
       visit(last.get(), visitor);
     }

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,20 @@ class S3ProviderTest {
       provider.forEach(
           "", _ -> true, object -> seen.add(object.name() + object.version().orElseThrow()));
       assertThat(seen).containsExactly("a1", "b1", "c1");
+    }
+  }
+
+  @Test
+  void a_second_listing_has_versions_although_the_setting_is_no_longer_shown() throws IOException {
+    var setting = new AtomicReference<>("<Status>Enabled</Status>");
+    var page =
+        "<List>%s<IsTruncated>false</IsTruncated>"
+            + "<Version><Key>a</Key><VersionId>1</VersionId><Size>1</Size></Version>"
+            + "<Contents><Key>a</Key><Size>1</Size></Contents></List>";
+    try (var provider = responding(200, _ -> page.formatted(setting.get()))) {
+      var first = provider.list("");
+      setting.set("");
+      assertThat(provider.list("")).isEqualTo(first);
     }
   }
 
