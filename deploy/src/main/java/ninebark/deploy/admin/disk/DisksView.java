@@ -103,7 +103,9 @@ record DisksView(
                 .formatted(
                     movingGroups > 0
                         ? "Data is moving in " + Amounts.count(movingGroups, "placement group")
-                        : rebalancing ? "Rebalancing is about to start" : "No data is moving",
+                        : rebalancing
+                            ? "Rebalancing is evening out the use of the disks"
+                            : "No data is moving",
                     Amounts.bytes(movedBytes)));
     waiting.forEach(
         (reason, count) ->

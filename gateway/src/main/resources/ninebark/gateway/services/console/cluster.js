@@ -295,7 +295,7 @@ function Rebalancing({list, mayWork, onChange}) {
     <div class="head"><h2>Rebalancing</h2>${mayWork && (list.rebalancing
       ? html`<${WorkButton} path="/rebalance/stop" onChange=${onChange}>Stop<//>` : html`<${WorkButton} path="/rebalance/start" onChange=${onChange}>Start now<//>`)}</div>
     <dl class="facts">
-      <dt>now</dt><dd>${list.movingGroups ? `data moves in ${count(list.movingGroups, 'placement group')}` : list.rebalancing ? 'about to start' : 'no data is moving'}</dd>
+      <dt>now</dt><dd>${list.movingGroups ? `data moves in ${count(list.movingGroups, 'placement group')}` : list.rebalancing ? 'evening out the use of the disks' : 'no data is moving'}</dd>
       ${list.movingGroups > 0 && html`<dt>finished</dt><dd>${end ? ago(end) : 'being estimated'}</dd>`}
       ${Object.entries(list.waiting).map(([reason, groups]) => html`<dt>waiting</dt><dd>${count(groups, 'placement group')}: ${reason}</dd>`)}
       <dt>moved</dt><dd>${bytes(list.movedBytes)} since the start</dd>
