@@ -46,7 +46,7 @@ public final class ObjectMetadata {
    *
    * @param name in lower case
    */
-  public static boolean isUserMetadata(String name) {
+  private static boolean isUserMetadata(String name) {
     return name.startsWith(META) && !name.equals(EXTRACT) && NAME.matcher(name).matches();
   }
 
