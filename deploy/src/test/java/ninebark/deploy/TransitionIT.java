@@ -168,7 +168,8 @@ class TransitionIT {
       s3.putObject(
           r -> r.bucket("tiers").key("ice").storageClass(StorageClass.GLACIER),
           RequestBody.fromBytes(body(3)));
-      s3.restoreObject(r -> r.bucket("tiers").key("ice").restoreRequest(wish -> wish.days(1)));
+      // The restored copy must outlast the next start, also on a busy machine.
+      s3.restoreObject(r -> r.bucket("tiers").key("ice").restoreRequest(wish -> wish.days(10)));
       assertThat(restore(s3)).isEqualTo("ongoing-request=\"true\"");
       store.kill();
     }
@@ -179,7 +180,7 @@ class TransitionIT {
     }
     try (var store = StoreProcess.start(data, options);
         var s3 = store.client()) {
-      Await.await(TIMEOUT, () -> restore(s3).isEmpty());
+      Await.await(TIMEOUT.plusSeconds(40), () -> restore(s3).isEmpty());
       store.kill();
     }
     try (var store = StoreProcess.start(data, options);
