@@ -11,5 +11,6 @@ test:
 soak:
   timeout: 6 hours
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
+  parallel: {matrix: [{TESTS: [--soak, EnduranceIT]}]}
   script:
-    - .ci/run --soak
+    - .ci/run "$TESTS"

@@ -682,7 +682,7 @@
       <id>soak</id>
       <properties>
         <ninebark.units>soak</ninebark.units>
-        <ninebark.integration>soak | alone</ninebark.integration>
+        <ninebark.integration>(soak | alone) &amp; !endurance</ninebark.integration>
         <ninebark.forks>1</ninebark.forks>
         <ninebark.integration.forks>1</ninebark.integration.forks>
       </properties>

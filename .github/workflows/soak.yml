@@ -9,6 +9,10 @@ jobs:
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        tests: [--soak, EnduranceIT]
     steps:
       - uses: actions/checkout@v4
-      - run: sudo --preserve-env=CI .ci/run --soak
+      - run: sudo --preserve-env=CI .ci/run ${{ matrix.tests }}

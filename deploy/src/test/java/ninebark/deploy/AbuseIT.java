@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.Scanner;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
@@ -130,9 +129,9 @@ class AbuseIT {
     var all = kinds();
     abuse(all, 1, PERIOD);
     var quiet = measure(PERIOD);
-    long began = liveHeap();
+    long began = store.liveHeapBytes();
     var busy = abuse(all, 1, LENGTH);
-    long ended = liveHeap();
+    long ended = store.liveHeapBytes();
 
     report("all kinds together for " + LENGTH.toMinutes() + " min", List.of(quiet), List.of(busy));
     System.out.printf("live heap: %d MiB, then %d MiB%n", began >> 20, ended >> 20);
@@ -377,23 +376,5 @@ class AbuseIT {
         .credentialsProvider(keys())
         .serviceConfiguration(S3Configuration.builder().pathStyleAccessEnabled(true).build())
         .build();
-  }
-
-  /** Returns the size of all live objects on the heap. */
-  private long liveHeap() throws Exception {
-    var jcmd =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(store.pid()),
-                "GC.class_histogram")
-            .redirectErrorStream(true)
-            .start();
-    var lines = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines();
-    var total = lines.filter(line -> line.startsWith("Total")).findFirst().orElseThrow();
-    try (var numbers = new Scanner(total)) {
-      numbers.next();
-      numbers.nextLong();
-      return numbers.nextLong();
-    }
   }
 }

@@ -35,6 +35,11 @@ final class CommandOutput {
     return exitCode + " " + out;
   }
 
+  /** Runs a command that must succeed. */
+  static void succeed(Object command, String... arguments) {
+    assertThat(withExitCode(command, List.of(arguments))).startsWith("0 ");
+  }
+
   /** Runs a command and returns its lines, of which each is reacted to before the next. */
   static List<String> lines(Consumer<String> reaction, String... arguments) {
     var lines = new ArrayList<String>();

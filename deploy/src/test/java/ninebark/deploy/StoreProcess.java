@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.channels.FileChannel;
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
+import ninebark.gateway.client.AdminConnection;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.AuthorityTrust;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -50,10 +51,7 @@ public final class StoreProcess implements AutoCloseable {
 
   private static final Duration START_DEADLINE = Duration.ofSeconds(90);
   private static final Pattern ENDPOINT = Pattern.compile("\\s*endpoint\\s+(https?://\\S+)");
-  private static final Pattern METRICS = Pattern.compile("\\s*metrics\\s+(http://\\S+)/metrics");
-
-  /** Shared, because creating a client costs more than a request. */
-  private static final HttpClient HTTP = HttpClient.newHttpClient();
+  private static final Pattern METRICS = Pattern.compile("\\s*metrics\\s+https?://(\\S+)/metrics");
 
   private final Process process;
   private final List<String> output = new CopyOnWriteArrayList<>();
@@ -271,7 +269,7 @@ public final class StoreProcess implements AutoCloseable {
         }
         var metrics = METRICS.matcher(line);
         if (metrics.lookingAt()) {
-          admin.complete(URI.create(metrics.group(1)));
+          admin.complete(URI.create("http://" + metrics.group(1)));
         }
       }
     } catch (IOException closed) {
@@ -283,16 +281,23 @@ public final class StoreProcess implements AutoCloseable {
   }
 
   private void await() throws IOException {
-    var ready = HttpRequest.newBuilder(URI.create(admin() + "/health/ready")).build();
-    if (!Waiting.holdsWithin(START_DEADLINE, () -> succeeds(ready))) {
-      throw new IOException(
-          "the store was not ready within " + START_DEADLINE + ":\n" + output() + "\n" + log());
+    // This connection follows the redirect of a store with HTTPS.
+    try (var connection = AdminConnection.open(admin(), Optional.empty())) {
+      if (!Waiting.holdsWithin(START_DEADLINE, () -> isReady(connection))) {
+        throw new IOException(
+            "the store was not ready within " + START_DEADLINE + ":\n" + output() + "\n" + log());
+      }
     }
   }
 
-  private static boolean succeeds(HttpRequest request) {
+  private static boolean isReady(AdminConnection connection) {
     try {
-      return HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
+      var response =
+          connection.send(
+              at -> HttpRequest.newBuilder(at.resolve("/health/ready")),
+              START_DEADLINE,
+              HttpResponse.BodyHandlers.discarding());
+      return response.statusCode() == 200;
     } catch (IOException notListeningYet) {
       return false;
     } catch (InterruptedException interrupted) {
@@ -369,6 +374,16 @@ public final class StoreProcess implements AutoCloseable {
 
   long pid() {
     return process.pid();
+  }
+
+  /** Collects the garbage, and returns the size of all objects that remain on the heap. */
+  long liveHeapBytes() throws IOException, InterruptedException {
+    var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    var histogram =
+        Program.run(new ProcessBuilder(jcmd, Long.toString(pid()), "GC.class_histogram"), TIMEOUT);
+    var total =
+        histogram.lines().filter(line -> line.startsWith("Total")).findFirst().orElseThrow();
+    return Long.parseLong(total.substring(total.lastIndexOf(' ') + 1));
   }
 
   boolean isAlive() {

@@ -4,8 +4,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.process.Store;
@@ -15,6 +19,8 @@ import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.client.ClientKey;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.storagenode.fixture.Waiting;
+import ninebark.storagenode.trust.ClusterAuthority;
+import ninebark.storagenode.trust.ProcessRole;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -35,6 +41,21 @@ public final class TestStore implements AutoCloseable {
       Map.of(
           RootCredentials.ACCESS_VARIABLE, StoreProcess.ACCESS_KEY,
           RootCredentials.SECRET_VARIABLE, StoreProcess.SECRET_KEY);
+
+  /** The environment of commands that also need the key of another store. */
+  static final Map<String, String> BOTH_KEYS =
+      Map.of(
+          RootCredentials.ACCESS_VARIABLE,
+          StoreProcess.ACCESS_KEY,
+          RootCredentials.SECRET_VARIABLE,
+          StoreProcess.SECRET_KEY,
+          "AWS_ACCESS_KEY_ID",
+          StoreProcess.ACCESS_KEY,
+          "AWS_SECRET_ACCESS_KEY",
+          StoreProcess.SECRET_KEY);
+
+  static final ClientKey ROOT =
+      new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
 
   /** Configuration with a second account; {@link #otherClient} has the key of its root user. */
   public static final String OTHER_ACCOUNT =
@@ -73,6 +94,25 @@ public final class TestStore implements AutoCloseable {
         file, "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s".formatted(data, yaml));
     return new TestStore(
         Store.start(ConfigFile.read(file), environment, TestStore::fail), Optional.empty());
+  }
+
+  /**
+   * Issues a certificate for localhost by the authority {@code ca/ca.pem}, and returns its
+   * configuration.
+   */
+  static String https(Path folder) throws Exception {
+    var now = Instant.now();
+    var issued =
+        ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now)
+            .issue(
+                folder,
+                "store",
+                Set.of(ProcessRole.GATEWAY),
+                List.of("localhost"),
+                Duration.ofDays(99),
+                now);
+    return "tls: [{certificate: \"%s\", key: \"%s\"}]\n"
+        .formatted(issued.certificate(), issued.key());
   }
 
   static void fail(Throwable failure) {
@@ -127,8 +167,7 @@ public final class TestStore implements AutoCloseable {
   /** Moves all objects of a class into packs, and returns the progress at the end. */
   JsonNode reencode(String storageClass) throws Exception {
     Waiting.awaitNextMillisecond();
-    var root = new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
-    var admin = new AdminClient(URI.create("http://" + admin()), Optional.empty(), () -> root);
+    var admin = new AdminClient(URI.create("http://" + admin()), Optional.empty(), () -> ROOT);
     CommandOutput.printed(0, "reencode", storageClass, "--admin", admin());
     Callable<JsonNode> progress =
         () ->
