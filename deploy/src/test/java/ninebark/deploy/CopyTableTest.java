@@ -1,22 +1,19 @@
 package ninebark.deploy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static ninebark.deploy.TestStore.BOTH_KEYS;
+import static ninebark.deploy.TestStore.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import ninebark.deploy.admin.backup.ArchiveCommand;
 import ninebark.deploy.admin.backup.BackupCommand;
@@ -24,18 +21,11 @@ import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.migrate.MigrateCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.deploy.admin.restore.RestoreCommand;
-import ninebark.gateway.client.AdminConnection;
-import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.message.Headers;
-import ninebark.metadata.Command;
-import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
-import ninebark.metadata.Reply;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
-import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -106,28 +96,14 @@ class CopyTableTest {
     }
   }
 
-  private static final ClientKey ROOT =
-      new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty());
-
   @BeforeEach
   void issueCertificate() throws Exception {
-    var now = Instant.now();
-    var issued =
-        ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now)
-            .issue(
-                folder,
-                "store",
-                Set.of(ProcessRole.GATEWAY),
-                List.of("localhost"),
-                Duration.ofDays(99),
-                now);
-    tls =
-        "tls: [{certificate: \"%s\", key: \"%s\"}]\n".formatted(issued.certificate(), issued.key());
+    tls = TestStore.https(folder);
   }
 
   private void startFirst() throws Exception {
     first = new Site("first", CLASSES);
-    kmsKey = createKmsKey(first.link.address());
+    kmsKey = new TextRequests(first.link.address()).createKmsKey();
   }
 
   @AfterEach
@@ -136,23 +112,6 @@ class CopyTableTest {
       site.client.close();
       site.link.close();
       site.store.close();
-    }
-  }
-
-  private static String createKmsKey(URI endpoint) throws Exception {
-    var headers =
-        KindsOfVersions.headers(
-            "x-amz-target", "TrentService.CreateKey", "content-type", "application/x-amz-json-1.1");
-    try (var connection = AdminConnection.open(endpoint, Optional.empty())) {
-      var response =
-          connection.send(
-              at -> ROOT.request("kms", "POST", at.resolve("/"), headers, "{}".getBytes(UTF_8)),
-              TIMEOUT,
-              BodyHandlers.ofString());
-      return JsonMapper.shared()
-          .readTree(response.body())
-          .requiredAt("/KeyMetadata/Arn")
-          .asString();
     }
   }
 
@@ -203,18 +162,10 @@ class CopyTableTest {
         .isEmpty();
   }
 
-  private static Map<String, String> environment() {
-    var environment = new HashMap<>(TestStore.KEYS);
-    environment.put("AWS_ACCESS_KEY_ID", StoreProcess.ACCESS_KEY);
-    environment.put("AWS_SECRET_ACCESS_KEY", StoreProcess.SECRET_KEY);
-    return environment;
-  }
-
   private void replicate(String... arguments) {
     var all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--admin", first.store.admin()));
-    assertThat(CommandOutput.withExitCode(new ReplicateCommand(environment()), all))
-        .startsWith("0 ");
+    assertThat(CommandOutput.withExitCode(new ReplicateCommand(BOTH_KEYS), all)).startsWith("0 ");
   }
 
   /** Waits until the second site has all versions but the one with a client's key. */
@@ -373,7 +324,7 @@ class CopyTableTest {
 
     var second = new Site("second", CLASSES);
     var migrate = List.of("--from", "" + first.link.address(), "--data", "" + second.data);
-    var printed = CommandOutput.withExitCode(new MigrateCommand(environment()), migrate);
+    var printed = CommandOutput.withExitCode(new MigrateCommand(BOTH_KEYS), migrate);
     assertThat(printed).startsWith("1 ").contains("SSE-C", "archived");
     second.restart(CLASSES);
     assertAsDocumented("migrate", before, second.facts(BUCKET));
@@ -411,10 +362,9 @@ class CopyTableTest {
 
     var second = new Site("second", OTHER_SCHEME);
     var restore = List.of("--from", url, "--key", key, "--data", "" + second.data);
-    assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
-        .startsWith("0 ");
+    assertThat(CommandOutput.withExitCode(new RestoreCommand(BOTH_KEYS), restore)).startsWith("0 ");
     second.restart(OTHER_SCHEME);
-    assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+    assertThat(CommandOutput.withExitCode(new RestoreCommand(BOTH_KEYS), restore))
         .startsWith("0 ")
         .contains("table: 0 versions restored");
     assertAsDocumented("backup", first.facts(BUCKET), second.facts(BUCKET));
@@ -422,7 +372,7 @@ class CopyTableTest {
     var files = folder.resolve("files");
     assertThat(
             CommandOutput.withExitCode(
-                new ArchiveCommand(environment()),
+                new ArchiveCommand(BOTH_KEYS),
                 List.of("extract", "--from", url, "--key", key, "--to", "" + files)))
         .startsWith("1 ")
         .contains("SSE-C: not extracted");
@@ -440,8 +390,8 @@ class CopyTableTest {
     var key = folder.resolve("saved.key").toString();
     BucketFacts before;
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
-        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
-      new KindsOfVersions(client, BUCKET, createKmsKey(endpoint(cluster)))
+        var client = new S3Client(cluster.endpoint(), ROOT, Optional.empty())) {
+      new KindsOfVersions(client, BUCKET, new TextRequests(cluster.endpoint()).createKmsKey())
           .create()
           .write()
           .change();
@@ -449,20 +399,16 @@ class CopyTableTest {
       CommandOutput.printed(0, "keys", "backup", key, "--data", "" + data);
       backUp(data, url);
       // Each kind moves to the new partition.
-      var from =
-          new KeyPosition(cluster.index.findBucket(BUCKET).orElseThrow().id(), ObjectKey.LOWEST);
-      var split =
-          new Command.SplitPartition(from, UUID.randomUUID(), cluster.replicas.group().replicas());
-      assertThat(cluster.index.submit(split)).isInstanceOf(Reply.SplitPartition.Split.class);
+      var _ = cluster.split(BUCKET, ObjectKey.LOWEST);
     }
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
-        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
+        var client = new S3Client(cluster.endpoint(), ROOT, Optional.empty())) {
       assertAsDocumented("split of the index", before, BucketFacts.of(client, BUCKET));
 
       var _ = client.send("PUT", S3Client.path(BUCKET, "in the index"), Headers.EMPTY, new byte[1]);
       backUp(data, url);
       var restore = List.of("--from", url, "--key", key, "--data", "" + provider.data);
-      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(BOTH_KEYS), restore))
           .startsWith("0 ");
       assertAsDocumented("backup", BucketFacts.of(client, BUCKET), provider.facts(BUCKET));
     }
@@ -491,7 +437,7 @@ class CopyTableTest {
     first.restart(yaml);
     var before = first.facts(BUCKET);
 
-    var tiers = new StoreTiers(first.data, environment());
+    var tiers = new StoreTiers(first.data, BOTH_KEYS);
     provider.link.stallAfter(STALL_BYTES);
     classes.forEach(
         name ->
@@ -523,7 +469,7 @@ class CopyTableTest {
               key,
               "--data",
               "" + second.data);
-      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(BOTH_KEYS), restore))
           .startsWith("0 ");
     }
     assertThat(before.differences(second.facts(BUCKET)))
@@ -539,12 +485,7 @@ class CopyTableTest {
 
   private static void backUp(Path data, String url) {
     var start = List.of("start", "--to", url, "--wait", "--data", "" + data);
-    assertThat(CommandOutput.withExitCode(new BackupCommand(environment()), start))
-        .startsWith("0 ");
-  }
-
-  private static URI endpoint(TestCluster cluster) {
-    return URI.create("http://127.0.0.1:" + cluster.gateway.address().getPort());
+    assertThat(CommandOutput.withExitCode(new BackupCommand(BOTH_KEYS), start)).startsWith("0 ");
   }
 
   private static byte[] read(Site site, String bucket, String key) throws Exception {
@@ -572,19 +513,12 @@ class CopyTableTest {
 
     var data = folder.resolve("cluster");
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
-        var client = new S3Client(endpoint(cluster), ROOT, Optional.empty())) {
+        var client = new S3Client(cluster.endpoint(), ROOT, Optional.empty())) {
       var _ = client.send("PUT", "/" + BUCKET, Headers.EMPTY, new byte[0]);
-      var from =
-          new KeyPosition(
-              cluster.index.findBucket(BUCKET).orElseThrow().id(), new ObjectKey("in the index"));
-      assertThat(
-              cluster.index.submit(
-                  new Command.SplitPartition(
-                      from, UUID.randomUUID(), cluster.replicas.group().replicas())))
-          .isInstanceOf(Reply.SplitPartition.Split.class);
+      var _ = cluster.split(BUCKET, new ObjectKey("in the index"));
       var restore =
           List.of("--from", url, "--key", key, "--overwrite", "--yes", "--data", "" + data);
-      assertThat(CommandOutput.withExitCode(new RestoreCommand(environment()), restore))
+      assertThat(CommandOutput.withExitCode(new RestoreCommand(BOTH_KEYS), restore))
           .startsWith("0 ");
       assertAsDocumented("backup", first.facts(BUCKET), BucketFacts.of(client, BUCKET));
     }

@@ -24,12 +24,13 @@ final class KindsOfVersions {
           "x-amz-server-side-encryption-customer-key-md5", digest("MD5", Bodies.of(1, 32)));
 
   private static final byte[] SMALL = Bodies.of(1, 100);
-  private static final byte[] STRIPED = Bodies.of(2, 40_000);
+  private static final byte[] STRIPED = Bodies.of(2, 20_000);
   private static final String UNTIL = "2090-01-01T00:00:00Z";
 
   private final S3Client store;
   private final String bucket;
   private final String kmsKey;
+  private boolean isCompact;
 
   /** Writes or changes the versions of a key. */
   private interface Step {
@@ -63,12 +64,14 @@ final class KindsOfVersions {
           object("in the index", SMALL),
           object("empty", new byte[0]),
           object("one stripe", STRIPED),
-          object("many stripes", Bodies.of(3, (8 << 20) + 12_345)),
+          row(
+              "many stripes",
+              (b, key) -> b.put(key, "", b.large(3, (8 << 20) + 12_345), b.classOfLarge())),
           object("compressed", Bodies.text(4, 1_500_000), "x-amz-storage-class", COMPRESSING_CLASS),
           object("checksum", SMALL, "x-amz-checksum-sha1", digest("SHA-1", SMALL)),
           object("checksum", STRIPED, "x-amz-checksum-sha256", digest("SHA-256", STRIPED))
               .named("checksum of stripes"),
-          row("multipart", (b, key) -> b.upload(key, Headers.EMPTY, Bodies.of(5, 5 << 20), SMALL)),
+          row("multipart", (b, key) -> b.upload(key, b.classOfLarge(), b.large(5, 5 << 20), SMALL)),
           row("multipart", (b, key) -> b.upload(key, b.kms(), STRIPED)).named("one part with KMS"),
           object("SSE-S3", STRIPED, "x-amz-server-side-encryption", "AES256"),
           row("KMS", (b, key) -> b.put(key, "", SMALL, b.kms())),
@@ -154,6 +157,27 @@ final class KindsOfVersions {
     this.store = store;
     this.bucket = bucket;
     this.kmsKey = kmsKey;
+  }
+
+  /** Lets the store compress the large objects to almost nothing, for a {@link ReleaseSample}. */
+  KindsOfVersions compact() {
+    isCompact = true;
+    return this;
+  }
+
+  private byte[] large(long seed, int length) {
+    var bytes = Bodies.of(seed, length);
+    if (isCompact) {
+      // A prime period, so that misplaced blocks show.
+      for (int at = 0; at < length; at++) {
+        bytes[at] = bytes[at % 251];
+      }
+    }
+    return bytes;
+  }
+
+  private Headers classOfLarge() {
+    return isCompact ? headers("x-amz-storage-class", COMPRESSING_CLASS) : Headers.EMPTY;
   }
 
   private static Row row(String name, Step write) {
@@ -277,7 +301,7 @@ final class KindsOfVersions {
 
   /** Makes an archived object readable. */
   void restore(String key) throws IOException, InterruptedException {
-    var document = "<RestoreRequest><Days>3000</Days></RestoreRequest>".getBytes(UTF_8);
+    var document = "<RestoreRequest><Days>30000</Days></RestoreRequest>".getBytes(UTF_8);
     var _ = store.send("POST", path(key) + "?restore=", Headers.EMPTY, document);
   }
 
@@ -304,7 +328,7 @@ final class KindsOfVersions {
   private void annotate(String key) throws IOException, InterruptedException {
     put(key, "", SMALL, Headers.EMPTY);
     putDocument(key, annotation("changed"), "old");
-    put(key, annotation("long"), Bodies.text(6, 600_000), Headers.EMPTY);
+    put(key, annotation("long"), Bodies.text(6, isCompact ? 140_000 : 600_000), Headers.EMPTY);
   }
 
   private void changeAnnotations(String key) throws IOException, InterruptedException {
@@ -325,7 +349,7 @@ final class KindsOfVersions {
     return headers.build();
   }
 
-  private static String digest(String algorithm, byte[] bytes) {
+  static String digest(String algorithm, byte[] bytes) {
     try {
       return base64(MessageDigest.getInstance(algorithm).digest(bytes));
     } catch (NoSuchAlgorithmException everyJdkHasIt) {

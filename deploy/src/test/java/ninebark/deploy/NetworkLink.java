@@ -25,8 +25,12 @@ final class NetworkLink implements AutoCloseable {
   private volatile Duration delay = Duration.ZERO;
 
   NetworkLink(URI server) throws IOException {
+    this(server, 0);
+  }
+
+  NetworkLink(URI server, int port) throws IOException {
     this.server = server;
-    listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    listener = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
     Thread.ofVirtual().start(this::accept);
   }
 

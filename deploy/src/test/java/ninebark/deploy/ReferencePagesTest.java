@@ -11,11 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.ConfigFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 /** Generates the references of commands and configuration, and compares them with their pages. */
@@ -42,6 +45,33 @@ class ReferencePagesTest {
   @Test
   void the_reference_of_the_configuration_is_up_to_date() throws IOException {
     check("CONFIGURATION.md", configuration());
+  }
+
+  /** A name leaves the file of its release only as COMPATIBILITY.md allows. */
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void released_commands_options_keys_and_metrics_keep_their_names(String release)
+      throws IOException {
+    var names = new TreeSet<String>();
+    for (var command : all(Main.line(Main.COMMANDS)).map(CommandLine::getCommandSpec).toList()) {
+      names.add(command.qualifiedName());
+      command
+          .optionsMap()
+          .keySet()
+          .forEach(option -> names.add(command.qualifiedName() + " " + option));
+    }
+    Pattern.compile("(?m)^\\| `(.+?)`")
+        .matcher(configuration())
+        .results()
+        .forEach(key -> names.add("key " + key.group(1)));
+    MetricsPage.names().forEach(metric -> names.add("metric " + metric));
+    Files.write(Path.of("target/names.txt"), names);
+
+    assertThat(Files.readAllLines(ReleaseSample.RELEASES.resolve(release).resolve("names.txt")))
+        .isNotEmpty()
+        .filteredOn(name -> !names.contains(name))
+        .as("names of release %s that are gone", release)
+        .isEmpty();
   }
 
   /** Compares the part of a page below its marker. */

@@ -23,7 +23,8 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.Since;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Pins the fields, cases and constants of the types that a release stores or sends.
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("gate")
 class ReleasedRecordsTest {
-  private static final Path RELEASED = Path.of("src/test/resources/releases/0.1.0/records.txt");
+  private static final String LEVEL = "feature level ";
 
   /** The gateway's JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
@@ -57,9 +58,35 @@ class ReleasedRecordsTest {
   private final Set<Class<?>> visited = new HashSet<>();
   private final Set<String> lines = new TreeSet<>();
 
-  @Test
-  void released_types_grow_only_at_a_new_feature_level()
+  /** Parts of a later feature level are left out. */
+  private int level = Integer.MAX_VALUE;
+
+  /** The highest feature level of the described parts. */
+  private int newestLevel = Since.FIRST;
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void released_types_grow_only_at_a_new_feature_level(String release)
       throws IOException, ClassNotFoundException {
+    describeAll();
+    Files.write(
+        Path.of("target/records.txt"),
+        Stream.concat(Stream.of(LEVEL + newestLevel), lines.stream()).toList());
+
+    var released =
+        Files.readAllLines(ReleaseSample.RELEASES.resolve(release).resolve("records.txt"));
+    level = Integer.parseInt(released.removeFirst().substring(LEVEL.length()));
+    describeAll();
+    assertThat(released)
+        .isNotEmpty()
+        .filteredOn(line -> !lines.contains(line))
+        .as("released types that differ in target/records.txt; mark additions with @Since")
+        .isEmpty();
+  }
+
+  private void describeAll() throws ClassNotFoundException {
+    visited.clear();
+    lines.clear();
     codecsIn(ModuleDependenciesTest.CLASSES.get(RecordCodec.class))
         .map(JavaField::reflect)
         .forEach(
@@ -74,13 +101,6 @@ class ReleasedRecordsTest {
     for (var name : WITHOUT_CODEC) {
       var _ = visit(Class.forName("ninebark.gateway." + name));
     }
-    Files.write(Files.createDirectories(Path.of("target")).resolve("records.txt"), lines);
-
-    assertThat(Files.readAllLines(RELEASED))
-        .isNotEmpty()
-        .filteredOn(line -> !lines.contains(line))
-        .as("released types that differ in target/records.txt; mark additions with @Since")
-        .isEmpty();
   }
 
   /** Returns the constants of a codec's class, and of the generic classes that contain a codec. */
@@ -143,12 +163,16 @@ class ReleasedRecordsTest {
         : "";
   }
 
-  private static <E extends AnnotatedElement> Stream<E> released(E[] all) {
-    return Stream.of(all)
-        .filter(
-            each ->
-                !each.isAnnotationPresent(Since.class)
-                    || each.getAnnotation(Since.class).value() <= Since.FIRST);
+  private <E extends AnnotatedElement> Stream<E> released(E[] all) {
+    newestLevel =
+        Stream.of(all).mapToInt(ReleasedRecordsTest::levelOf).reduce(newestLevel, Math::max);
+    return Stream.of(all).filter(each -> levelOf(each) <= level);
+  }
+
+  private static int levelOf(AnnotatedElement part) {
+    return part.isAnnotationPresent(Since.class)
+        ? part.getAnnotation(Since.class).value()
+        : Since.FIRST;
   }
 
   private static boolean isOwn(Type type) {

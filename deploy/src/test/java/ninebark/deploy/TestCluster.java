@@ -3,6 +3,7 @@ package ninebark.deploy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,8 +22,11 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.metadata.Bucket;
+import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Partition;
+import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.metadata.raft.PartitionedIndex;
 import ninebark.storagenode.trust.ProcessRole;
@@ -52,12 +56,25 @@ final class TestCluster implements AutoCloseable {
    * @param yaml configuration of the gateway besides the cluster and the addresses
    */
   TestCluster(Path data, String yaml, Map<String, String> environment) throws Exception {
+    this(data, yaml, environment, portsOf(data));
+  }
+
+  private static List<Integer> portsOf(Path data) throws IOException {
+    PORTS.putIfAbsent(data, FreePorts.find(3));
+    return PORTS.get(data);
+  }
+
+  /**
+   * @param ports of the index replica, and of the two storage nodes
+   */
+  TestCluster(Path data, String yaml, Map<String, String> environment, List<Integer> ports)
+      throws Exception {
+    this.ports = ports;
     folder = Files.createDirectories(data.resolveSibling(data.getFileName() + "-cluster"));
-    if (PORTS.putIfAbsent(data, FreePorts.find(3)) == null) {
+    if (Files.notExists(folder.resolve("node-1"))) {
       var _ =
           RootKey.of(environment, folder.resolve(RootKey.FILE), Optional.empty()).obtain(() -> {});
     }
-    ports = PORTS.get(data);
     for (int az = 1; az <= 2; az++) {
       var name = "node-" + az;
       var listen = "  listen: \"127.0.0.1:" + ports.get(az) + "\"\n";
@@ -105,6 +122,20 @@ final class TestCluster implements AutoCloseable {
                 ports.get(2),
                 more));
     return ConfigFile.read(file);
+  }
+
+  URI endpoint() {
+    return URI.create("http://127.0.0.1:" + gateway.address().getPort());
+  }
+
+  /** Splits the index, and returns the partition that begins with this key. */
+  Partition split(String bucket, ObjectKey key) throws IOException {
+    var from = new KeyPosition(index.findBucket(bucket).orElseThrow().id(), key);
+    return switch (index.submit(
+        new Command.SplitPartition(from, UUID.randomUUID(), replicas.group().replicas()))) {
+      case Reply.SplitPartition.Split(var created) -> created;
+      case Reply.SplitPartition.Refused(var reason) -> throw new AssertionError(reason);
+    };
   }
 
   /** Returns a part of SDK clients that splits and merges the index before their requests. */

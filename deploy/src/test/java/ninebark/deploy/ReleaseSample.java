@@ -1,0 +1,169 @@
+package ninebark.deploy;
+
+import static ninebark.deploy.TestStore.BOTH_KEYS;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.restore.RestoreCommand;
+
+/**
+ * The folders that a release has written, and a running provider with their archives.
+ *
+ * <pre>
+ * server/, cluster/, cluster-cluster/   data folders of one server, and of a cluster with a split index
+ * provider/                             the server's backup and remote tier, a file for each object
+ * settings.yaml, saved.key              their configuration, and the server's root key
+ * server.json, cluster.json             their {@link SampleContents}
+ * </pre>
+ */
+final class ReleaseSample implements AutoCloseable {
+  /** The source of arguments for a test of each release. */
+  static final String ALL = "ninebark.deploy.ReleaseSample#releases";
+
+  static final Path RELEASES = Path.of("src/test/resources/releases");
+  private static final String ARCHIVE = "stores.tar.gz";
+  private static final String BUCKET = "provider";
+
+  // The folders store these ports. They are below those that other tests and the system choose.
+  private static final int PROVIDER_PORT = 19_410;
+  private static final List<Integer> CLUSTER_PORTS = List.of(19_411, 19_412, 19_413);
+
+  private final Path folder;
+
+  /** Objects with SSE-C need HTTPS. The certificate is new each time, because it expires. */
+  private final String https;
+
+  private final TestStore provider;
+  private final NetworkLink link;
+
+  /** Begins an empty sample below a temporary folder. */
+  ReleaseSample(Path temporary) throws Exception {
+    folder = Files.createDirectory(temporary.resolve("sample"));
+    https = TestStore.https(temporary);
+    provider =
+        TestStore.start(
+            temporary.resolve("provider"), "declare: {buckets: {%s: {}}}".formatted(BUCKET));
+    link = new NetworkLink(provider.endpoint(), PROVIDER_PORT);
+  }
+
+  static List<String> releases() throws IOException {
+    try (var all = Files.list(RELEASES)) {
+      return all.filter(Files::isDirectory)
+          .map(each -> each.getFileName().toString())
+          .sorted()
+          .toList();
+    }
+  }
+
+  static Path archiveOf(String release) {
+    return RELEASES.resolve(release).resolve(ARCHIVE);
+  }
+
+  Path file(String name) {
+    return folder.resolve(name);
+  }
+
+  URI provider() {
+    return link.address();
+  }
+
+  /** Returns the address of a folder at the provider. */
+  String url(String archive) {
+    return "%s/%s/%s".formatted(provider(), BUCKET, archive);
+  }
+
+  private String settings() throws IOException {
+    return https + Files.readString(file("settings.yaml"));
+  }
+
+  TestStore startServer() throws Exception {
+    return TestStore.start(file("server"), settings());
+  }
+
+  TestCluster startCluster() throws Exception {
+    return new TestCluster(file("cluster"), settings(), TestStore.KEYS, CLUSTER_PORTS);
+  }
+
+  /** Starts a new store beside the sample, and restores the tier and the backup as after a loss. */
+  TestStore restore() throws Exception {
+    var data = folder.resolveSibling("restored");
+    var store = TestStore.start(data, settings());
+    try {
+      var key = "--key=" + file("saved.key");
+      CommandOutput.succeed(
+          new RestoreCommand(BOTH_KEYS),
+          "--from=" + url("tier"),
+          "--tier=GLACIER_IR",
+          "--take-over",
+          key,
+          "--data=" + data);
+      CommandOutput.succeed(
+          new RestoreCommand(BOTH_KEYS), "--from=" + url("backup"), key, "--data=" + data);
+      return store;
+    } catch (AssertionError failed) {
+      store.close();
+      throw failed;
+    }
+  }
+
+  /** Returns all files and folders with this name. */
+  List<Path> find(String name) throws IOException {
+    try (var all = Files.walk(folder)) {
+      return all.filter(each -> each.endsWith(name)).sorted().toList();
+    }
+  }
+
+  void unpack(Path archive) throws Exception {
+    tar("-xzf", archive.toString(), "--no-same-owner", "-C", folder.toString());
+    try (var s3 = provider.client();
+        var all = Files.walk(file(BUCKET))) {
+      for (var object : all.filter(Files::isRegularFile).toList()) {
+        s3.putObject(r -> r.bucket(BUCKET).key(file(BUCKET).relativize(object).toString()), object);
+      }
+    }
+  }
+
+  /** Copies the objects of the provider into the sample. */
+  void download() throws IOException {
+    try (var s3 = provider.client()) {
+      for (var object : s3.listObjectsV2Paginator(r -> r.bucket(BUCKET)).contents()) {
+        var copy = file(BUCKET).resolve(object.key());
+        Files.createDirectories(copy.getParent());
+        s3.getObject(r -> r.bucket(BUCKET).key(object.key()), copy);
+      }
+    }
+  }
+
+  /**
+   * Packs everything but RocksDB's messages and the configuration files, which name this machine's
+   * folders.
+   */
+  void pack(Path archive) throws Exception {
+    Files.createDirectories(archive.getParent());
+    tar(
+        "-czf",
+        archive.toString(),
+        "--exclude=LOG*",
+        "--exclude=server.yaml",
+        "--exclude=*-?.yaml",
+        "-C",
+        folder.toString(),
+        ".");
+  }
+
+  private static void tar(String... arguments) throws Exception {
+    var command = Stream.concat(Stream.of("tar"), Stream.of(arguments)).toList();
+    var _ = Program.run(new ProcessBuilder(command), StoreProcess.TIMEOUT);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (provider) {
+      link.close();
+    }
+  }
+}

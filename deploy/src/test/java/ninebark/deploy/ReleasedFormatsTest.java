@@ -1,0 +1,131 @@
+package ninebark.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Stream;
+import ninebark.storagenode.file.Folders;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Opens the stores that each release has written, and compares all their contents. If this fails, a
+ * format has changed without a migration: repair the code, and never the sample.
+ */
+@Tag("gate")
+class ReleasedFormatsTest {
+  @TempDir private Path folder;
+  private ReleaseSample sample;
+
+  @BeforeEach
+  void startProvider() throws Exception {
+    sample = new ReleaseSample(folder);
+  }
+
+  @AfterEach
+  void stopProvider() throws IOException {
+    sample.close();
+  }
+
+  private SampleContents unpack(String release, String store) throws Exception {
+    sample.unpack(ReleaseSample.archiveOf(release));
+    return SampleContents.read(sample.file(store + ".json"));
+  }
+
+  private void assertServerHas(SampleContents contents) throws Exception {
+    try (var store = sample.startServer()) {
+      contents.assertAt(store.endpoint());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void a_server_has_its_contents_and_goes_on_with_them(String release) throws Exception {
+    var contents = unpack(release, "server");
+    try (var store = sample.startServer()) {
+      contents.assertAt(store.endpoint());
+      contents.assertWritableAt(store.endpoint());
+      var _ = store.reencode("STANDARD");
+    }
+    assertServerHas(contents);
+    CommandOutput.printed(0, "audit", "verify", "" + sample.file("server/audit"));
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void a_cluster_with_a_split_index_does_so_too(String release) throws Exception {
+    var contents = unpack(release, "cluster");
+    try (var cluster = sample.startCluster()) {
+      assertThat(cluster.index.partitions()).hasSizeGreaterThan(1);
+      contents.assertAt(cluster.endpoint());
+      contents.assertWritableAt(cluster.endpoint());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void a_backup_and_a_remote_tier_restore_the_server(String release) throws Exception {
+    var contents = unpack(release, "server");
+    // A backup does not keep the temporary copy of an archived object.
+    contents.versions().get("restored #0").keySet().removeAll(Set.of("restore", "bytes"));
+    try (var store = sample.restore()) {
+      contents.assertAt(store.endpoint());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void the_mirror_replaces_the_index_and_parity_two_disks(String release) throws Exception {
+    var contents = unpack(release, "server");
+    Folders.delete(sample.file("server/index"));
+    var mirror =
+        sample.find("CURRENT").stream()
+            .filter(file -> file.toString().contains("index-mirror"))
+            .findFirst()
+            .orElseThrow();
+    var others =
+        Stream.of(1, 2, 3)
+            .map(az -> sample.file("server/disks/az-" + az + "/disk-0"))
+            .filter(disk -> !mirror.startsWith(disk));
+    for (var disk : others.limit(2).toList()) {
+      Folders.delete(disk);
+    }
+    assertServerHas(contents);
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void snapshot_and_shards_replace_the_index_and_its_mirror(String release) throws Exception {
+    var contents = unpack(release, "server");
+    Folders.delete(sample.file("server/index"));
+    for (var mirror : sample.find("index-mirror")) {
+      Folders.delete(mirror);
+    }
+    CommandOutput.printed(0, "recover", "index", "--data=" + sample.file("server"));
+    assertServerHas(contents);
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.ALL)
+  void each_row_is_decoded(String release) throws Exception {
+    sample.unpack(ReleaseSample.archiveOf(release));
+    assertThat(new KindsOfRows().in(sample)).contains("object", "transfer");
+  }
+
+  /** A release keeps the file that this test writes; see CONTRIBUTING.md. */
+  @Test
+  @Tag("soak")
+  void this_build_writes_a_sample_with_each_kind_of_row() throws Exception {
+    new SampleWriter(sample).write();
+    sample.pack(Path.of("target/stores.tar.gz"));
+    var kinds = new KindsOfRows();
+    assertThat(kinds.in(sample)).containsAll(kinds.all());
+  }
+}

@@ -1,0 +1,186 @@
+package ninebark.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static ninebark.deploy.TestStore.BOTH_KEYS;
+import static ninebark.deploy.TestStore.ROOT;
+
+import java.net.URI;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.replicate.ReplicateCommand;
+import ninebark.gateway.client.S3Client;
+import ninebark.metadata.Command;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Precondition;
+import ninebark.metadata.Query;
+import ninebark.metadata.UploadId;
+
+/** Fills a {@link ReleaseSample} with each kind of version, setting, identity and row. */
+record SampleWriter(ReleaseSample sample) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /** Nothing listens at the destination, so that events stay in their feed. */
+  private static final String SETTINGS =
+      """
+      classes: {%s: {compression: zstd}}
+      gateway: {destinations: {gone: {url: "http://127.0.0.1:1/"}}}
+      """
+          .formatted(KindsOfVersions.COMPRESSING_CLASS);
+
+  private static final String EVENTS =
+      """
+      <NotificationConfiguration><QueueConfiguration><Id>all</Id><Queue>arn:minio:sqs::gone:webhook</Queue>
+      <Event>s3:ObjectCreated:*</Event><Event>s3:ObjectRestore:*</Event>
+      </QueueConfiguration></NotificationConfiguration>
+      """;
+
+  void write() throws Exception {
+    Files.writeString(sample.file("settings.yaml"), SETTINGS);
+    writeServer();
+    writeCluster();
+  }
+
+  private void writeServer() throws Exception {
+    var data = "--data=" + sample.file("server");
+    SampleContents contents;
+    try (var store = sample.startServer()) {
+      var requests = new TextRequests(store.endpoint());
+      var _ =
+          requests.sendAll(
+              Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(9_000)));
+      var _ = store.reencode("STANDARD");
+      CommandOutput.printed(0, "keys", "rotate", data);
+      CommandOutput.printed(0, "keys", "backup", "" + sample.file("saved.key"), data);
+      contents = fill(store.endpoint(), data);
+      removeReplicatedVersion(requests, data);
+      var tiers = new StoreTiers(sample.file("server"), BOTH_KEYS);
+      tiers.succeed("add", "GLACIER_IR", "--to=" + sample.url("tier"));
+      Await.await(TIMEOUT, () -> tiers.sum("remoteBytes") > 0);
+      backUp(data);
+    }
+    try (var store =
+        TestStore.start(
+            sample.file("server"), SETTINGS + "snapshots: {interval: 2 s, keep-count: 1}")) {
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
+    }
+    // Only the logs and the recovery record in its shards describe this object.
+    try (var store = sample.startServer()) {
+      var requests = new TextRequests(store.endpoint());
+      var _ = requests.sendAll(Stream.of("PUT /plain/late " + "late ".repeat(9_000)));
+      contents.responses().putAll(requests.sendAll(Stream.of("GET /plain/late")));
+      backUp(data);
+    }
+    sample.download();
+    contents.write(sample.file("server.json"));
+  }
+
+  private void backUp(String data) {
+    CommandOutput.succeed(
+        new BackupCommand(BOTH_KEYS), "start", "--to=" + sample.url("backup"), "--wait", data);
+  }
+
+  /** Leaves a tombstone. */
+  private void removeReplicatedVersion(TextRequests requests, String data) throws Exception {
+    var _ = requests.sendAll(Stream.of("PUT /replicated"));
+    CommandOutput.succeed(
+        new ReplicateCommand(BOTH_KEYS),
+        "start",
+        "--to=" + sample.provider(),
+        "--buckets=replicated",
+        "--yes",
+        data);
+    var _ = requests.sendAll(Stream.of("PUT /replicated/key kept", "PUT /replicated/key removed"));
+    var version = requests.field("VersionId", "GET /replicated?versions=");
+    var _ = requests.sendAll(Stream.of("DELETE /replicated/key?versionId=" + version));
+  }
+
+  private void writeCluster() throws Exception {
+    try (var cluster = sample.startCluster()) {
+      var requests = new TextRequests(cluster.endpoint());
+      var _ = requests.sendAll(Stream.of("PUT /plain", "PUT /plain/packed small"));
+      var _ = cluster.split("plain", new ObjectKey("p"));
+      fill(cluster.endpoint(), "--data=" + sample.file("cluster"))
+          .write(sample.file("cluster.json"));
+
+      // The cluster stops in the middle of a rename between partitions, and of trimming.
+      var upload = new UploadId(requests.field("UploadId", "POST /plain/another?uploads="));
+      var _ = cluster.split(SampleContents.KINDS, new ObjectKey("in the index"));
+      var bucket = cluster.index.findBucket("plain").orElseThrow().id();
+      var key = new ObjectKey("striped");
+      var source = cluster.index.query(new Query.HeadObject(bucket, key));
+      var _ =
+          cluster.index.submit(
+              new Command.BeginTransfer(
+                  bucket,
+                  key,
+                  source.hit().orElseThrow(),
+                  Precondition.NONE,
+                  new ObjectKey("another"),
+                  upload));
+      for (var partition : cluster.index.partitions()) {
+        var _ = partition.submit(new Command.TrimPartition(1));
+      }
+    }
+  }
+
+  /**
+   * @param data the option by which commands find the store
+   */
+  private static SampleContents fill(URI store, String data) throws Exception {
+    var requests = new TextRequests(store);
+    var kmsKey = requests.createKmsKey();
+    var account = requests.field("Account", "sts GetCallerIdentity");
+    writeVersions(store, kmsKey);
+    var script =
+        Files.readString(ReleaseSample.RELEASES.resolve("requests.txt"))
+            .replace("{account}", account)
+            .replace("{kms}", kmsKey)
+            .replace("{striped}", "striped ".repeat(3_000))
+            .replaceAll("(?m)^#.*\n", "")
+            .split("\n\n", 2);
+    var _ = requests.sendAll(script[0].lines());
+    CommandOutput.printed(0, "quota", "set", "plain", "--bytes=1GiB", data);
+    CommandOutput.printed(0, "quota", "set", "--account=" + account, "--bytes=1TiB", data);
+    CommandOutput.printed(0, "quota", "rate", "plain", "--requests=10000", data);
+    CommandOutput.printed(0, "events", "add", "stored", "http://127.0.0.1:1/", data);
+    CommandOutput.printed(0, "import", "iam", "src/test/resources/minio/iam-info.zip", data);
+
+    var upload = "/plain/open?uploadId=" + requests.field("UploadId", "POST /plain/open?uploads=");
+    var _ = requests.sendAll(Stream.of("PUT " + upload + "&partNumber=1 " + SampleContents.PART));
+    var completion =
+        "POST %s <CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>%s</ETag></Part></CompleteMultipartUpload>"
+            .formatted(upload, Bodies.md5(SampleContents.PART.getBytes(UTF_8)));
+    var secretKey = requests.field("SecretAccessKey", "iam CreateAccessKey UserName=sample");
+    var accessKey = requests.field("AccessKeyId", "iam ListAccessKeys UserName=sample");
+    var blob =
+        requests.field(
+            "CiphertextBlob", "kms Encrypt {\"KeyId\":\"alias/sample\",\"Plaintext\":\"YQ==\"}");
+    var reads =
+        Stream.concat(
+            script[1].lines(),
+            Stream.of("kms Decrypt {\"CiphertextBlob\":\"%s\"}".formatted(blob)));
+    return new SampleContents(
+        SampleContents.versionsAt(store),
+        requests.sendAll(reads),
+        completion,
+        accessKey,
+        secretKey);
+  }
+
+  private static void writeVersions(URI store, String kmsKey) throws Exception {
+    try (var client = new S3Client(store, ROOT, Optional.empty())) {
+      var versions = new KindsOfVersions(client, SampleContents.KINDS, kmsKey).compact().create();
+      var unchecked = KindsOfVersions.headers("x-amz-skip-destination-validation", "true");
+      var _ =
+          client.send(
+              "PUT",
+              "/" + SampleContents.KINDS + "?notification=",
+              unchecked,
+              EVENTS.getBytes(UTF_8));
+      versions.write().change();
+    }
+  }
+}
