@@ -5,6 +5,8 @@ on:
     tags: ["v*"]
 permissions: {}
 concurrency: release
+env:
+  IMAGE_REGISTRY: ${{ vars.IMAGE_REGISTRY }}
 defaults:
   run: {shell: bash}
 jobs:
@@ -15,6 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
+      - run: echo "Images go to ${IMAGE_REGISTRY:?set this variable of the repository; see CONTRIBUTING.md}"
       - run: deploy/package/release check "$GITHUB_REF_NAME"
 
   packages:
@@ -105,10 +108,10 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/download-artifact@v4
         with: {name: release, path: target/release}
-      - run: printenv TOKEN | skopeo login --username "$GITHUB_ACTOR" --password-stdin ghcr.io
+      - run: printenv TOKEN | skopeo login --username "$GITHUB_ACTOR" --password-stdin "$IMAGE_REGISTRY"
         env:
           TOKEN: ${{ github.token }}
-      - run: deploy/package/release image target/release "ghcr.io/$GITHUB_REPOSITORY"
+      - run: deploy/package/release image target/release "$IMAGE_REGISTRY/$GITHUB_REPOSITORY"
 
   publish:
     needs: image
@@ -120,7 +123,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/download-artifact@v4
         with: {name: release, path: target/release}
-      - run: deploy/package/release publish target/release "ghcr.io/$GITHUB_REPOSITORY"
+      - run: deploy/package/release publish target/release "$IMAGE_REGISTRY/$GITHUB_REPOSITORY"
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
