@@ -53,12 +53,16 @@ class ChangeSenderTest {
   /** The buckets whose changes have begun to arrive, and never finish. */
   private final Set<String> slowBuckets = ConcurrentHashMap.newKeySet();
 
+  /** The buckets that have found no free slot, for which the sender looks up their owners. */
+  private final Set<String> queuedBuckets = ConcurrentHashMap.newKeySet();
+
   /** The gaps of each call of {@link Consumer#resync}. */
   private final List<List<Consumer.Gap>> misses = new CopyOnWriteArrayList<>();
 
   /** Those of the consumer that was found last. */
   private volatile ResyncSteps steps = new ResyncSteps(Duration.ZERO);
 
+  private volatile Runnable beforeReading = () -> {};
   private volatile Action whileMissing = () -> {};
   private volatile Action whileReceiving = () -> {};
 
@@ -165,7 +169,12 @@ class ChangeSenderTest {
     @Override
     @SuppressWarnings("unchecked")
     public <R> R query(Query<R> query) throws IOException {
+      if (query instanceof Query.FindBucket(var name)) {
+        queuedBuckets.add(name.value());
+        return buckets.query(query);
+      }
       if (query instanceof Query.ListChanges list) {
+        beforeReading.run();
         return (R) find(list.bucket(), list.partition()).read(list.after(), list.limit());
       }
       if (isNextSearchFailing.getAndSet(false)) {
@@ -382,6 +391,8 @@ class ChangeSenderTest {
       add(new Feed(bucket("first" + i), 0, COPY + "first" + i, ChangeFeed.NOTHING, 0));
     }
     whileMissing = ChangeSenderTest::waitForEver;
+    // A backlog that is read to its end keeps its slot only while others wait.
+    beforeReading = () -> Waiting.await(() -> queuedBuckets.size() >= 20 - 8);
     sendUntil(() -> slowBuckets.size() >= 8 && misses.size() >= 8);
 
     var feed = add(new Feed(bucket("photos"), 0, COPY + "photos", 0, 3));
