@@ -45,6 +45,14 @@ class PackageIT {
   }
 
   @Test
+  void names_of_files_are_utf_8_without_a_locale() throws Exception {
+    var version = new ProcessBuilder(files.resolve("ninebark").toString(), "--version");
+    version.environment().keySet().removeIf(name -> name.matches("LANG|LC_.*"));
+    version.environment().put("NINEBARK_JAVA_OPTS", "-XshowSettings:properties");
+    assertThat(Program.run(version, Duration.ofMinutes(5))).contains("sun.jnu.encoding = UTF-8");
+  }
+
+  @Test
   void packaged_files_compute_durability() throws Exception {
     assertThat(run("durability --scheme rs:6,2 --repair 6h")).contains("RS(6,2): 9.4 nines");
   }
