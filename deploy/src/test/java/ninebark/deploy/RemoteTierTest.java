@@ -138,6 +138,12 @@ class RemoteTierTest {
     return atProvider.listObjectsV2(r -> r.bucket(cold)).contents();
   }
 
+  private void deleteAtProvider(String prefix) {
+    stored().stream()
+        .filter(object -> object.key().startsWith(prefix))
+        .forEach(object -> atProvider.deleteObject(r -> r.bucket(cold).key(object.key())));
+  }
+
   private String restore(String... arguments) {
     return CommandOutput.withExitCode(
         new RestoreCommand(PROVIDER),
@@ -170,8 +176,36 @@ class RemoteTierTest {
     offload("old");
     var _ = saveKey();
     tiers.succeed("drain", "COLD");
-    stored().forEach(object -> atProvider.deleteObject(r -> r.bucket(cold).key(object.key())));
+    deleteAtProvider("");
     awaitListed("COLD fails: ");
+  }
+
+  @Test
+  void a_tier_reports_an_emptied_folder_and_keeps_new_data_until_it_is_replaced() throws Exception {
+    offload("lost");
+    deleteAtProvider("");
+    awaitListed("COLD fails: " + url + ": the ownership record");
+    put("new", "COLD");
+    s3.deleteObject(r -> r.bucket(BUCKET).key("lost"));
+    tiers.succeed("remove", "COLD");
+    awaitListed("no remote tiers");
+    assertHas("new", "new");
+    offload();
+    assertHas("new", "new");
+  }
+
+  @Test
+  void a_take_over_replaces_a_lost_ownership_record() throws Exception {
+    offload("old");
+    var _ = saveKey();
+    deleteAtProvider("claims/");
+    awaitListed("COLD fails: ");
+    assertHas("old", "old");
+    assertThat(restore("--from", url, "--tier", "COLD", "--take-over")).startsWith("0 ");
+    tiers.succeed("resume", "COLD", "--yes");
+    offload("new");
+    tiers.succeed("check", "COLD", "--all");
+    Waiting.awaitAsserted(StoreTiers.TIMEOUT, () -> tiers.succeed("list"));
   }
 
   @Test

@@ -115,7 +115,8 @@ final class TierFolder implements AutoCloseable {
   void requireReachable() throws IOException {
     if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
       throw new IOException(
-          tier.access() + ": the ownership record in claims/ is missing or corrupt");
+          "%s: the ownership record in claims/ is missing or corrupt. To find lost data: ninebark tier check %s"
+              .formatted(tier.access(), tier.name()));
     }
   }
 

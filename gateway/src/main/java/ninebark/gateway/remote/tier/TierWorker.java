@@ -107,7 +107,8 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
           tiers.delete(tier.get());
           LOG.info("tier {}: removed", folder.tier.name());
         }
-        if (tier.get().stage() == Tier.Stage.DRAINING) {
+        // Whatever emptied a folder would delete new data too, so none may leave the disks.
+        if (tier.get().stage() != Tier.Stage.REMOVING) {
           folder.requireReachable();
         }
         boolean hasMore = tier.get().isWritable() && folder.upload(memory);
