@@ -167,7 +167,7 @@ public final class Archive {
    * Visits each pending pack once, and removes it. Packs that the provider does not list stay
    * pending.
    */
-  public void drain(PackSizes pending, PackVisitor visitor) throws IOException {
+  public void forEachPending(PackSizes pending, PackVisitor visitor) throws IOException {
     if (pending.count() > 0) {
       forEachPack(
           _ -> true,

@@ -343,7 +343,7 @@ final class BackupCheck {
     for (var each : manifests.entrySet()) {
       delete(each.getKey(), each.getValue());
     }
-    archive.drain(packs, (pack, object) -> delete(pack.created(), object));
+    archive.forEachPending(packs, (pack, object) -> delete(pack.created(), object));
     if (all > 0) {
       transcript.note(
           "Pruned %d of %s.%s"

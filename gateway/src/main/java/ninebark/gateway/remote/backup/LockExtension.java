@@ -35,7 +35,7 @@ record LockExtension(
     }
     boolean needsAll = !moments.isEmpty() || isShort(last.keep());
     var pending = listedOf(needsAll ? kept.packs() : archive.packsOf(head));
-    archive.drain(
+    archive.forEachPending(
         pending,
         (_, object) -> archive.provider().lock(object, plan.lockedUntil(now).orElseThrow()));
     for (var time : moments) {

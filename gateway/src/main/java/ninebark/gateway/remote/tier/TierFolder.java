@@ -243,7 +243,7 @@ final class TierFolder implements AutoCloseable {
           .forEach(extent -> missing.put(extent.stripe(), extent.storedLength()));
       from = page.resumeFrom();
     }
-    archive().drain(missing, (_, _) -> {});
+    archive().forEachPending(missing, (_, _) -> {});
     for (var pack : Query.FindKnownStripes.inPages(tiers.index, missing.stream().toList())) {
       transcript.problem(ArchiveFormat.name(pack) + ": is missing, and the index references it");
     }
