@@ -12,7 +12,7 @@
 
   <properties>
     <ninebark.test.order>reversealphabetical</ninebark.test.order>
-    <ninebark.split-tests>PacksTest,TieringTest, RestoreCommandTest, WatchCommandTest, EventsCommandTest, QuotaCommandTest, ReplicationTest#both_stores*+tags_locks*+each_event*+a_repeated_restore*</ninebark.split-tests>
+    <ninebark.split-tests>PacksTest, TieringTest, RemoteTierTest#without_its_provider*, RestoreCommandTest, WatchCommandTest, EventsCommandTest, QuotaCommandTest, ReplicationTest#both_stores*+tags_locks*+each_event*+a_repeated_restore*</ninebark.split-tests>
   </properties>
 
   <dependencies>
