@@ -45,10 +45,15 @@ record BucketComparison(
   record Suspect(Range range, boolean differs) {}
 
   /**
-   * @param end the last key of the span; empty if it reaches the end of the bucket
+   * @param ranges not empty
    * @param suspects its ranges whose versions must be compared one by one
    */
-  record Span(Optional<ObjectKey> end, List<Suspect> suspects) {}
+  record Span(List<Range> ranges, List<Suspect> suspects) {
+    /** Returns the last key of the span; empty if it reaches the end of the bucket. */
+    Optional<ObjectKey> end() {
+      return ranges.getLast().end;
+    }
+  }
 
   /** Compares the next span, which begins behind a key. */
   Span compareAfter(Optional<ObjectKey> after) throws IOException, InterruptedException {
@@ -68,7 +73,7 @@ record BucketComparison(
         suspects.add(new Suspect(range, differs));
       }
     }
-    return new Span(end, suspects);
+    return new Span(ranges, suspects);
   }
 
   private List<Long> ask(Optional<ObjectKey> after, List<Optional<ObjectKey>> ends)

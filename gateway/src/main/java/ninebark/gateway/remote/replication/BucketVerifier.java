@@ -33,6 +33,9 @@ final class BucketVerifier implements RangeRepair.Listener {
   /** The cutoff of a resync. The clock of another site may be ahead. */
   private static final Instant NO_CUTOFF = Instant.parse("9999-12-31T00:00:00Z");
 
+  /** Far longer than the comparison of an equal range takes. */
+  private static final Duration MAX_RANGE_TIME = Duration.ofSeconds(1);
+
   private final Index index;
   private final Bucket bucket;
   private final VersionStatuses statuses;
@@ -44,6 +47,9 @@ final class BucketVerifier implements RangeRepair.Listener {
   private Verification state;
   private long missingCount;
   private boolean isUndecided;
+
+  /** The number of ranges that this step has finished. */
+  private long rangeCount;
 
   /**
    * @param statuses must not change {@code failedCount}, nor may the sender
@@ -115,7 +121,7 @@ final class BucketVerifier implements RangeRepair.Listener {
             run.sentUntil(),
             run.targetTime(),
             reached.map(ObjectKey::value).orElse(""),
-            run.busyMillis() + Math.max(0, Duration.between(began, now).toMillis()),
+            run.busyMillis() + busyMillis(Duration.between(began, now)),
             now,
             run.failedBefore(),
             isUndecided,
@@ -133,6 +139,16 @@ final class BucketVerifier implements RangeRepair.Listener {
     state =
         (finished.predates(site.started(), site.now()) ? finished.doubted() : finished).save(index);
     return true;
+  }
+
+  /**
+   * Returns the part of a step's time that the next comparison may need again. The pause before
+   * that comparison is a multiple of it. Successful repairs, outages and jumps of the clock do not
+   * recur, and must not delay the detection of the next loss.
+   */
+  private long busyMillis(Duration elapsed) {
+    long limit = missingCount > 0 ? Long.MAX_VALUE : rangeCount * MAX_RANGE_TIME.toMillis();
+    return Math.clamp(elapsed.toMillis(), 0, limit);
   }
 
   /** Returns the last finished key; empty at the end of the bucket. */
@@ -153,9 +169,11 @@ final class BucketVerifier implements RangeRepair.Listener {
       for (var suspect : span.suspects()) {
         repair.repair(suspect);
         if (isTimeUp.getAsBoolean()) {
+          rangeCount += span.ranges().indexOf(suspect.range()) + 1;
           return suspect.range().end();
         }
       }
+      rangeCount += span.ranges().size();
       after = span.end();
     } while (after.isPresent() && !isTimeUp.getAsBoolean());
     return after;

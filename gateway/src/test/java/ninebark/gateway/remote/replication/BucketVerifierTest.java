@@ -278,6 +278,34 @@ class BucketVerifierTest {
     assertThat(source.status(added)).contains(ReplicationMark.State.COMPLETED);
   }
 
+  /** Verifies while the clock advances by ten minutes for each version that is sent. */
+  private Verification verifySlowly() throws Exception {
+    isRefused =
+        _ -> {
+          now = now.plus(Duration.ofMinutes(10));
+          return false;
+        };
+    return verify();
+  }
+
+  @Test
+  void a_slow_repair_of_a_small_bucket_does_not_postpone_the_next_comparison() throws Exception {
+    source.put("key");
+    assertThat(verifySlowly().isDue(now.plus(Duration.ofMinutes(5)), false)).isTrue();
+  }
+
+  @Test
+  void a_large_bucket_with_a_slow_comparison_is_compared_less_often() throws Exception {
+    fill(1_200);
+    verify();
+    source.put("the last key");
+
+    var state = verifySlowly();
+
+    assertThat(state.isDue(now.plus(Duration.ofMinutes(9)), false)).isFalse();
+    assertThat(state.isDue(now.plus(Duration.ofMinutes(10)), false)).isTrue();
+  }
+
   @Test
   void tags_that_clients_have_set_at_the_target_during_a_failover_stay() throws Exception {
     var version = source.put("key");
