@@ -2,6 +2,7 @@ package ninebark.gateway.events.feed;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -114,26 +115,33 @@ final class Delivery {
       failuresInRow = 0;
       failure = Optional.empty();
       oldest = Optional.empty();
+    } catch (SocketTimeoutException late) {
+      // It is an InterruptedIOException, but no interrupt.
+      report(late);
     } catch (InterruptedException | InterruptedIOException _) {
       // The server is stopping. Another process continues.
       Thread.currentThread().interrupt();
     } catch (IOException failed) {
-      counters.failures().increment();
-      if (failuresInRow == 0) {
-        LOG.warn(
-            "{} of bucket {} to {}: failed, and will be retried: {}",
-            counters.work(),
-            recipient.bucket(),
-            recipient.name(),
-            failed.toString());
-      }
-      fail(Failures.describe(failed));
+      report(failed);
     } catch (RuntimeException bug) {
       LOG.error("{} to {}: internal error", counters.work(), recipient.name(), bug);
       fail("internal error, see the log");
     } finally {
       isRunning = false;
     }
+  }
+
+  private void report(IOException failed) {
+    counters.failures().increment();
+    if (failuresInRow == 0) {
+      LOG.warn(
+          "{} of bucket {} to {}: failed, and will be retried: {}",
+          counters.work(),
+          recipient.bucket(),
+          recipient.name(),
+          failed.toString());
+    }
+    fail(Failures.describe(failed));
   }
 
   /** Increases the pause with each failure; its random part spreads the retries. */

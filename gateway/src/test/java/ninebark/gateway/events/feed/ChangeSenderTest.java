@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -378,6 +379,19 @@ class ChangeSenderTest {
     sendUntil(() -> !misses.isEmpty());
 
     assertThat(received).contains(failed.key(1));
+  }
+
+  @Test
+  void a_socket_timeout_is_reported_as_a_failure() {
+    add(new Feed(bucket("photos"), 0, COPY, 0, 1));
+    whileReceiving =
+        () -> {
+          throw new SocketTimeoutException("Connect timed out");
+        };
+
+    sendUntil(() -> !sender.failures().isEmpty());
+
+    assertThat(sender.failures().getFirst().reason()).contains("timed out");
   }
 
   private static void waitForEver() throws InterruptedException {
