@@ -8,11 +8,13 @@ import java.net.CookieHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -189,6 +191,9 @@ public final class SimulatedHttpClient extends HttpClient {
       var head = new Head(response.status(), headers(response));
       return new Received<>(
           request, response.status(), head.headers, read(response.body(), handler.apply(head)));
+    } catch (SocketTimeoutException late) {
+      // It is an InterruptedIOException too, but an interrupt would end the worker that waits.
+      throw new HttpTimeoutException(late.getMessage());
     } catch (InterruptedIOException interrupted) {
       var _ = Thread.interrupted();
       var stopped = new InterruptedException(interrupted.getMessage());
