@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,11 @@ import tools.jackson.databind.JsonNode;
 class GrowIT {
   private static final int[] SIZES = {20 << 10, 100 << 10, 1 << 20};
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+  /**
+   * Rebalancing yields to clients. Without a pause, they store more than it can even out in time.
+   */
+  private static final Duration WRITE_PAUSE = Duration.ofMillis(150);
 
   @TempDir Path folder;
 
@@ -148,8 +154,8 @@ class GrowIT {
           });
       load.stop();
       assertThat(command(store, 0, "disk", "list"))
-          .contains(leaving + "  ")
-          .contains("may be removed");
+          .contains(leaving.substring(0, 8) + "  ")
+          .contains("is drained; remove it");
       command(store, 0, "disk", "remove", leaving);
       var now = store.json("/disks");
       assertThat(now.get("disks").size()).isEqualTo(19);
@@ -185,6 +191,7 @@ class GrowIT {
                   try (var s3 = store.client()) {
                     while (!stop.get()) {
                       put(s3, next++);
+                      Pace.pause(WRITE_PAUSE);
                     }
                   } catch (RuntimeException refused) {
                     failure.add(refused);
