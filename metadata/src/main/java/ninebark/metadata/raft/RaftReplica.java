@@ -46,8 +46,10 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.slf4j.Logger;
@@ -213,12 +215,13 @@ final class RaftReplica implements AutoCloseable {
       }
       syncNew(folder);
       return replica;
-    } catch (CompletionException e) {
-      server.close();
-      throw new IOException(
-          "cannot open the log of the index: " + Failures.describe(e.getCause()), e);
     } catch (IOException | RuntimeException e) {
+      service.refuseConnections();
       server.close();
+      if (e instanceof CompletionException) {
+        throw new IOException(
+            "cannot open the log of the index: " + Failures.describe(e.getCause()), e);
+      }
       throw e;
     }
   }
@@ -673,6 +676,7 @@ final class RaftReplica implements AutoCloseable {
 
   /** Closes all connections of the Ratis server. */
   void disconnect() throws IOException {
+    service.refuseConnections();
     server.getServerRpc().close();
   }
 
@@ -697,12 +701,29 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
+  /**
+   * Ends the thread that evicts segments from the log's cache. Ratis would wait for it while it
+   * holds a lock that this thread needs (Ratis 3.3.0, SegmentedRaftLog).
+   */
+  private void stopCacheEviction() {
+    try {
+      var eviction = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
+      eviction.setAccessible(true);
+      ((AwaitToRun) eviction.get(division.getRaftLog())).close();
+    } catch (ReflectiveOperationException changed) {
+      throw new IllegalStateException(
+          "Ratis: found no field 'cacheEviction', expected version 3.3.0", changed);
+    }
+  }
+
   @Override
   public void close() throws IOException {
     if (division.getInfo().isAlive()) {
       awaitUpdater();
+      stopCacheEviction();
     }
     if (isRoot) {
+      service.refuseConnections();
       server.close();
     } else {
       groups.refuse(division.getMemberId().getGroupId());

@@ -15,11 +15,13 @@ import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallExecutorSupplier;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
@@ -99,6 +101,7 @@ final class ReplicaService implements GrpcServices.Customizer {
   private record Route(String group, Kind kind) {}
 
   private final Map<Route, Handler> handlers = new ConcurrentHashMap<>();
+  private volatile boolean isClosing;
 
   /** Sets the handler of a kind of requests to a group, which are refused until then. */
   void serve(UUID group, Kind kind, Handler handler) {
@@ -110,6 +113,15 @@ final class ReplicaService implements GrpcServices.Customizer {
     handlers.keySet().removeIf(route -> route.group().equals(group.toString()));
   }
 
+  /**
+   * Ends all connections that complete their handshake from now on. Must be called before the
+   * server closes: gRPC overlooks a connection that it is just accepting, and then waits until its
+   * client leaves, which a leader never does.
+   */
+  void refuseConnections() {
+    isClosing = true;
+  }
+
   @Override
   public NettyServerBuilder customize(
       NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
@@ -117,7 +129,21 @@ final class ReplicaService implements GrpcServices.Customizer {
     for (var kind : Kind.values()) {
       service.addMethod(method(kind), (call, headers) -> open(kind, headers, call));
     }
-    return builder.addService(service.build()).callExecutor(new EventLoopExecutor());
+    return builder
+        .addService(service.build())
+        .addTransportFilter(new ClosingFilter())
+        .callExecutor(new EventLoopExecutor());
+  }
+
+  private final class ClosingFilter extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes connection) {
+      if (isClosing) {
+        // gRPC closes the connection for any exception.
+        throw Status.UNAVAILABLE.withDescription("the replica is closing").asRuntimeException();
+      }
+      return connection;
+    }
   }
 
   /** Saves the hand-over to another thread; Ratis' own services keep their threads. */
