@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a background task, with pauses in between, until it is closed. A failed round is logged
- * and ends neither the process nor the loop.
+ * Repeats a background task, with pauses in between, until it is closed. A failed or interrupted
+ * round is logged and ends neither the process nor the loop.
  *
  * <p>Threads: all rounds run on one virtual thread, which {@link #close} interrupts.
  */
@@ -21,7 +21,7 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   private final Thread worker;
   private volatile boolean closing;
 
-  /** The pause after the current round. Used by its thread. */
+  /** The pause before the next round. Used by its thread. */
   private Duration delay = Duration.ZERO;
 
   /** One round of the task. */
@@ -47,18 +47,16 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
   }
 
   private void run() {
-    try {
-      while (!closing) {
+    while (!closing) {
+      try {
+        // The pause comes first, so that it also follows an interrupted round.
+        Thread.sleep(delay);
         delay = failureDelay;
         var _ = rounds.attempt(() -> delay = round.run());
-        // The round may have swallowed the interrupt of close; without this check the pause would
-        // not end.
-        if (!closing) {
-          Thread.sleep(delay);
-        }
+      } catch (InterruptedException _) {
+        delay = failureDelay;
+        rounds.recordFailure("interrupted");
       }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
     }
   }
 

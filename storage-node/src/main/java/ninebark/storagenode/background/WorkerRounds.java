@@ -45,16 +45,20 @@ public final class WorkerRounds implements Worker {
       state = new State(state.roundCount + 1, state.failedCount, 0, Optional.empty());
       return true;
     } catch (IOException failure) {
-      if (!isClosing.getAsBoolean()) {
-        var reason = Failures.describe(failure);
-        record(reason);
-        LOG.warn("{}: failed, and is retried: {}", name, reason);
-      }
+      recordFailure(Failures.describe(failure));
     } catch (RuntimeException bug) {
       record("internal error");
       LOG.error("{}: internal error", name, bug);
     }
     return false;
+  }
+
+  /** Records and logs a failed round, unless the worker is being stopped. */
+  void recordFailure(String reason) {
+    if (!isClosing.getAsBoolean()) {
+      record(reason);
+      LOG.warn("{}: failed, and is retried: {}", name, reason);
+    }
   }
 
   private void record(String reason) {

@@ -39,6 +39,32 @@ class BackgroundLoopTest {
   }
 
   @Test
+  void an_interrupt_without_close_does_not_end_the_loop() throws Exception {
+    var rounds = new AtomicInteger();
+    var third = new CountDownLatch(1);
+    try (var loop =
+        new BackgroundLoop(
+            "test",
+            Duration.ZERO,
+            () ->
+                switch (rounds.incrementAndGet()) {
+                  case 1 -> throw new InterruptedException("a timeout of a library");
+                  case 2 -> {
+                    Thread.currentThread().interrupt();
+                    yield NEVER;
+                  }
+                  default -> {
+                    third.countDown();
+                    yield NEVER;
+                  }
+                })) {
+      loop.start();
+      third.await();
+      assertThat(loop.status().failedCount()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void close_interrupts_the_current_round_and_waits_for_its_end() throws Exception {
     var begun = new CountDownLatch(1);
     var ended = new AtomicBoolean();
