@@ -96,6 +96,8 @@
     <skipTests>false</skipTests>
     <ninebark.skip-units>${skipTests}</ninebark.skip-units>
     <ninebark.quiet>true</ninebark.quiet>
+    <!-- A test that hangs is interrupted and fails, with all threads in its report. Soak tests and named ones have no limit. -->
+    <ninebark.test.timeout>-Djunit.jupiter.execution.timeout.default=10m -Djunit.jupiter.execution.timeout.threaddump.enabled=true</ninebark.test.timeout>
     <ninebark.test.heap>-Xms768m -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC</ninebark.test.heap>
     <!-- Folder of each module for what the build makes; the gate builds twice at once. -->
     <ninebark.target>target</ninebark.target>
@@ -551,7 +553,7 @@
               <!-- What failed last time, of each fork for itself. -->
               <jqwik.database>${project.build.directory}/jqwik-${surefire.forkNumber}</jqwik.database>
             </systemPropertyVariables>
-            <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.compiler} -XX:+EnableDynamicAgentLoading</argLine>
+            <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.timeout} ${ninebark.test.compiler} -XX:+EnableDynamicAgentLoading</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -560,7 +562,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${ninebark.jvm} ${ninebark.test.heap}</argLine>
+            <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.timeout}</argLine>
             <redirectTestOutputToFile>${ninebark.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -682,6 +684,7 @@
       <id>soak</id>
       <properties>
         <ninebark.units>soak</ninebark.units>
+        <ninebark.test.timeout/>
         <ninebark.integration>(soak | alone) &amp; !endurance</ninebark.integration>
         <ninebark.forks>1</ninebark.forks>
         <ninebark.integration.forks>1</ninebark.integration.forks>
@@ -693,6 +696,7 @@
         <ninebark.units>any() | none()</ninebark.units>
         <ninebark.integration>any() | none()</ninebark.integration>
         <ninebark.quiet>false</ninebark.quiet>
+        <ninebark.test.timeout/>
       </properties>
     </profile>
   </profiles>

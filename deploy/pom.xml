@@ -215,7 +215,7 @@
               <forkCount>${ninebark.integration.forks}</forkCount>
               <!-- Begins with TerraformIT, which waits most of its time. -->
               <runOrder>reversealphabetical</runOrder>
-              <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.compiler}</argLine>
+              <argLine>${ninebark.jvm} ${ninebark.test.heap} ${ninebark.test.timeout} ${ninebark.test.compiler}</argLine>
             </configuration>
           </execution>
         </executions>
