@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import ninebark.storagenode.fixture.Pace;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,11 +27,6 @@ class GrowIT {
   private static final int[] SIZES = {20 << 10, 100 << 10, 1 << 20};
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /**
-   * Rebalancing yields to clients. Without a pause, they store more than it can even out in time.
-   */
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(150);
-
   @TempDir Path folder;
 
   /** The seeds of the bodies, by key; the bodies would not fit into memory. */
@@ -40,9 +34,12 @@ class GrowIT {
 
   private StoreProcess start(int disksPerAz) throws IOException {
     var file = folder.resolve("grow.yaml");
+    // Beside a writer without pauses, the default share of 15 % needs more than the timeout.
     Files.writeString(
         file,
-        "topology: {disks-per-az-count: " + disksPerAz + "}\nrebalance: {groups-at-once: 1}\n");
+        "topology: {disks-per-az-count: "
+            + disksPerAz
+            + "}\nrebalance: {groups-at-once: 1, busy-share-percent: 100}\n");
     return StoreProcess.start(
         folder.resolve("data"), StoreProcess.Options.LAUNCHED.with("--config", file.toString()));
   }
@@ -191,7 +188,6 @@ class GrowIT {
                   try (var s3 = store.client()) {
                     while (!stop.get()) {
                       put(s3, next++);
-                      Pace.pause(WRITE_PAUSE);
                     }
                   } catch (RuntimeException refused) {
                     failure.add(refused);
