@@ -186,6 +186,12 @@ class RemoteTierTest {
     deleteAtProvider("");
     awaitListed("COLD fails: " + url + ": the ownership record");
     put("new", "COLD");
+    // The reason returns with the first round after the outage, which knows the new object.
+    link.cut();
+    Waiting.await(StoreTiers.TIMEOUT, () -> !tiers.run("list").contains("the ownership record"));
+    link.repair();
+    awaitListed("the ownership record");
+    assertThat(tiers.sum("waitingBytes")).isEqualTo(LENGTH);
     s3.deleteObject(r -> r.bucket(BUCKET).key("lost"));
     tiers.succeed("remove", "COLD");
     awaitListed("no remote tiers");

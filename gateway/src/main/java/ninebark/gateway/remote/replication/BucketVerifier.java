@@ -142,8 +142,8 @@ final class BucketVerifier implements RangeRepair.Listener {
   }
 
   /**
-   * Returns the part of a step's time that the next comparison may need again. The pause before
-   * that comparison is a multiple of it. Successful repairs, outages and jumps of the clock do not
+   * Returns a step's time, capped for each range unless versions are missing. The pause before the
+   * next comparison is a multiple of it. Successful repairs, outages and jumps of the clock do not
    * recur, and must not delay the detection of the next loss.
    */
   private long busyMillis(Duration elapsed) {

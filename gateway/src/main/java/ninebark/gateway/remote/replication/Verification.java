@@ -54,7 +54,7 @@ public record Verification(
    * @param sentUntil time until which the change feed had sent everything
    * @param targetTime the target's clock at the beginning
    * @param after the last finished key; empty before the first one
-   * @param busyMillis time of all its steps, as far as the next comparison may need it again
+   * @param busyMillis time of all its steps, capped for each range unless versions are missing
    * @param saved end of its last step
    * @param failedBefore the bucket's count of failed versions at the beginning
    * @param isUndecided true if the target was changing a version that differs

@@ -112,12 +112,16 @@ final class TierFolder implements AutoCloseable {
    * Fails if the provider is offline, refuses reads or has lost the folder. A folder that was taken
    * over can still be drained.
    */
-  void requireReachable() throws IOException {
-    if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
+  void requireClaim() throws IOException {
+    if (!hasClaim()) {
       throw new IOException(
           "%s: the ownership record in claims/ is missing or corrupt. To find lost data: ninebark tier check %s"
               .formatted(tier.access(), tier.name()));
     }
+  }
+
+  private boolean hasClaim() throws IOException {
+    return FolderClaim.read(provider, tiers.cipher, tier.epoch()).isPresent();
   }
 
   /** Uploads changes, then frees their shards. Returns true if more is waiting. */
@@ -212,7 +216,7 @@ final class TierFolder implements AutoCloseable {
   }
 
   void check(boolean readsAll, Transcript transcript) throws IOException {
-    if (FolderClaim.read(provider, tiers.cipher, tier.epoch()).isEmpty()) {
+    if (!hasClaim()) {
       transcript.problem(
           "the ownership record in claims/ is missing or corrupt, so a take-over by another store would go unnoticed");
     }

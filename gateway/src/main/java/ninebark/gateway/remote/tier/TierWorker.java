@@ -109,7 +109,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
         }
         // Whatever emptied a folder would delete new data too, so none may leave the disks.
         if (tier.get().stage() != Tier.Stage.REMOVING) {
-          folder.requireReachable();
+          folder.requireClaim();
         }
         boolean hasMore = tier.get().isWritable() && folder.upload(memory);
         TierStatus.saveFailure(tiers, folder.tier, Optional.empty());
