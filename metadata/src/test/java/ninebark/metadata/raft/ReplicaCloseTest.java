@@ -8,10 +8,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -69,8 +69,10 @@ class ReplicaCloseTest {
       for (int i = 0; i < 100; i++) {
         index.submit(RaftIndexTest.put(bucket, "key", "x".repeat(4_000)));
       }
-      var division = (RaftServer.Division) field(field(index, "replica"), "division");
+      var replica = field(RaftIndex.class, index, "replica");
+      var division = (RaftServer.Division) field(RaftReplica.class, replica, "division");
       var log = (RaftLogBase) division.getRaftLog();
+      var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, log, "lock");
       var closing =
           new FutureTask<>(
               () -> {
@@ -80,7 +82,7 @@ class ReplicaCloseTest {
 
       try (var _ = log.readLock()) {
         Thread.ofPlatform().daemon().start(closing);
-        Waiting.await(ReplicaCloseTest::isLogClosing);
+        Waiting.await(lock::hasQueuedThreads);
         // A leader reads old entries like this for a follower that lags.
         for (long entry = 1; entry < 100; entry++) {
           assertThat(log.get(entry)).isNotNull();
@@ -91,14 +93,9 @@ class ReplicaCloseTest {
     }
   }
 
-  private static boolean isLogClosing() {
-    return Thread.getAllStackTraces().values().stream()
-        .flatMap(Arrays::stream)
-        .anyMatch(frame -> frame.toString().contains("SegmentedRaftLog.close"));
-  }
-
-  private static Object field(Object owner, String name) throws ReflectiveOperationException {
-    var field = owner.getClass().getDeclaredField(name);
+  private static Object field(Class<?> type, Object owner, String name)
+      throws ReflectiveOperationException {
+    var field = type.getDeclaredField(name);
     field.setAccessible(true);
     return field.get(owner);
   }
