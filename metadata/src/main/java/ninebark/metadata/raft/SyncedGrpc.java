@@ -28,7 +28,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with two changes. Ratis creates it from this class's name.
+ * Ratis' gRPC transport with three changes. Ratis creates it from this class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
  * vote for itself is saved when it becomes the leader, see {@link
@@ -37,6 +37,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Entries are appended only after those of the previous request are synced. A leader resends
  * entries whose acknowledgement is late, together with newer ones. Ratis would acknowledge the
  * resent request when the first one is complete, although the log lacks the newer entries.
+ *
+ * <p>A request without a previous entry commits only the entries that it contains. Ratis would
+ * commit one more, which the leader may have replaced. The replica would then refuse all further
+ * entries.
  */
 public final class SyncedGrpc implements RpcType {
   private static final String GROUPS = "ninebark.groups";
@@ -87,7 +91,8 @@ public final class SyncedGrpc implements RpcType {
     @SuppressWarnings("FutureReturnValueIgnored") // The caller of the proxy gets the future.
     private Object invoke(RaftServer server, Method method, Object[] arguments) throws Throwable {
       return switch (arguments == null ? null : arguments[0]) {
-        case AppendEntriesRequestProto request -> {
+        case AppendEntriesRequestProto received -> {
+          var request = limitCommit(received);
           var hardState = groups.hardState(request.getServerRequest());
           boolean isHeartbeat = request.getEntriesCount() == 0;
           var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
@@ -115,6 +120,14 @@ public final class SyncedGrpc implements RpcType {
           }
         }
       };
+    }
+
+    /** Corrects ServerImplUtils.effectiveCommitIndex of Ratis 3.3.0. */
+    private static AppendEntriesRequestProto limitCommit(AppendEntriesRequestProto request) {
+      long last = request.getEntriesCount() - 1L;
+      return request.hasPreviousLog() || request.getLeaderCommit() <= last
+          ? request
+          : request.toBuilder().setLeaderCommit(last).build();
     }
 
     private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request)

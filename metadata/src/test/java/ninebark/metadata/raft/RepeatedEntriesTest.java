@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import ninebark.metadata.rows.EntryFormat;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -22,6 +24,8 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,13 +36,32 @@ class RepeatedEntriesTest {
   private static final int ROUNDS = 50;
   private static final long TERM = 1;
 
-  @TempDir Path folder;
+  private TestGroup group;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start(@TempDir Path folder) throws Exception {
+    group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+    group.start("r1");
+    channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", group.group.peer("r1").port())
+            .usePlaintext()
+            .build();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    channel.shutdownNow();
+    group.close();
+  }
 
   /** One stream of requests, as Ratis opens a new one when a response is late. */
   private static final class Stream implements StreamObserver<AppendEntriesReplyProto> {
     private final BlockingQueue<AppendEntriesReplyProto> replies = new LinkedBlockingQueue<>();
     private final StreamObserver<AppendEntriesRequestProto> requests;
     private final IndexGroup group;
+    private long term = TERM;
+    private long committed = -1;
 
     Stream(ManagedChannel channel, IndexGroup group) {
       this.group = group;
@@ -54,8 +77,8 @@ class RepeatedEntriesTest {
                       .setRequestorId(RaftPeerId.valueOf("r2").toByteString())
                       .setReplyId(RaftPeerId.valueOf("r1").toByteString())
                       .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.raftId())))
-              .setLeaderTerm(TERM)
-              .setLeaderCommit(-1)
+              .setLeaderTerm(term)
+              .setLeaderCommit(committed)
               .addAllEntries(LongStream.of(indexes).mapToObj(Stream::entry).toList());
       if (previous >= 0) {
         request.setPreviousLog(TermIndexProto.newBuilder().setTerm(TERM).setIndex(previous));
@@ -64,11 +87,13 @@ class RepeatedEntriesTest {
     }
 
     private static LogEntryProto entry(long index) {
+      var envelope = new EntryFormat.Envelope(new UUID(0, index), 1, 0, 0);
       return LogEntryProto.newBuilder()
           .setTerm(TERM)
           .setIndex(index)
           .setStateMachineLogEntry(
-              StateMachineLogEntryProto.newBuilder().setLogData(ByteString.copyFromUtf8("entry")))
+              StateMachineLogEntryProto.newBuilder()
+                  .setLogData(ByteString.copyFrom(EntryFormat.encode(envelope, List.of()))))
           .build();
     }
 
@@ -90,29 +115,33 @@ class RepeatedEntriesTest {
 
   @Test
   void a_replica_acknowledges_only_entries_that_are_in_its_log() throws Exception {
-    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
-      group.start("r1");
-      var channel =
-          ManagedChannelBuilder.forAddress("127.0.0.1", group.group.peer("r1").port())
-              .usePlaintext()
-              .build();
-      try {
-        var first = new Stream(channel, group.group);
-        var second = new Stream(channel, group.group);
-        for (long next = 0; next < 2 * ROUNDS; next += 2) {
-          first.send(next - 1, next);
-          second.send(next - 1, next, next + 1);
-          for (var reply : List.of(first.reply(), second.reply())) {
-            assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
-          }
-          second.send(next + 1);
-          assertThat(second.reply().getResult())
-              .as("a heartbeat after the acknowledged entry " + (next + 1))
-              .isEqualTo(AppendResult.SUCCESS);
-        }
-      } finally {
-        channel.shutdownNow();
+    var first = new Stream(channel, group.group);
+    var second = new Stream(channel, group.group);
+    for (long next = 0; next < 2 * ROUNDS; next += 2) {
+      first.send(next - 1, next);
+      second.send(next - 1, next, next + 1);
+      for (var reply : List.of(first.reply(), second.reply())) {
+        assertThat(reply.getResult()).isEqualTo(AppendResult.SUCCESS);
       }
+      second.send(next + 1);
+      assertThat(second.reply().getResult())
+          .as("a heartbeat after the acknowledged entry " + (next + 1))
+          .isEqualTo(AppendResult.SUCCESS);
     }
+  }
+
+  @Test
+  void a_replica_commits_only_entries_that_it_has_compared_with_the_leaders() throws Exception {
+    var leader = new Stream(channel, group.group);
+    leader.send(-1, 0, 1);
+    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+
+    // The next leader may have committed other entries in their place.
+    leader.term++;
+    leader.committed = 5;
+    leader.send(-1);
+    assertThat(leader.reply().getFollowerCommit()).isEqualTo(-1);
+    leader.send(-1, 0);
+    assertThat(leader.reply().getFollowerCommit()).isZero();
   }
 }
