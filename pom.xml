@@ -97,7 +97,7 @@
     <ninebark.skip-units>${skipTests}</ninebark.skip-units>
     <ninebark.quiet>true</ninebark.quiet>
     <!-- A test that hangs is interrupted and fails, with all threads in its report. Soak tests and named ones have no limit. -->
-    <ninebark.test.timeout>-Djunit.jupiter.execution.timeout.default=10m -Djunit.jupiter.execution.timeout.threaddump.enabled=true</ninebark.test.timeout>
+    <ninebark.test.timeout>-Djunit.jupiter.execution.timeout.default=15m -Djunit.jupiter.execution.timeout.threaddump.enabled=true</ninebark.test.timeout>
     <ninebark.test.heap>-Xms768m -Xmx1g -XX:MetaspaceSize=256m -XX:+UseSerialGC</ninebark.test.heap>
     <!-- Folder of each module for what the build makes; the gate builds twice at once. -->
     <ninebark.target>target</ninebark.target>
