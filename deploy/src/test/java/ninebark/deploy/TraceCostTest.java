@@ -32,7 +32,8 @@ class TraceCostTest {
   /** Few enough for the queue of the exporter, which would drop the others. */
   private static final int EXPORTED = 1000;
 
-  private static final int ROUNDS = 5;
+  /** The first rounds mostly measure the JVM's compilers, whose time counts too. */
+  private static final int ROUNDS = 60;
 
   private static double processorMicros() {
     return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
