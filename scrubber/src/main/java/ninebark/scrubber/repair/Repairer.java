@@ -51,6 +51,8 @@ import org.slf4j.LoggerFactory;
 public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Repairer.class);
 
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
   /** Time that closing waits for running repairs. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -100,7 +102,7 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
   private final StripeRepair repair;
   private final RepairMetrics metrics;
   private final Thread worker;
-  private final WorkerRounds rounds = new WorkerRounds("repair", () -> false);
+  private final WorkerRounds rounds = new WorkerRounds("repair", this::isClosing);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
@@ -182,7 +184,10 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     // The journal has these records already.
     schedule.takeChanges();
     metrics = new RepairMetrics(meters, this);
-    worker = Thread.ofVirtual().name("repair").unstarted(this::run);
+    worker =
+        Thread.ofVirtual()
+            .name("repair")
+            .unstarted(() -> rounds.supervise(RETRY_INTERVAL, this::loop));
   }
 
   public void start() {
@@ -276,15 +281,15 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     return false;
   }
 
-  private void run() {
-    try {
-      while (!locked(() -> closing)) {
-        if (!rounds.attempt(this::runOnce)) {
-          TimeUnit.SECONDS.sleep(1);
-        }
+  private boolean isClosing() {
+    return locked(() -> closing);
+  }
+
+  private void loop() throws InterruptedException {
+    while (!isClosing()) {
+      if (!rounds.attempt(this::runOnce)) {
+        Thread.sleep(RETRY_INTERVAL);
       }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
     }
   }
 

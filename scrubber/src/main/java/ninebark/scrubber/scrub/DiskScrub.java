@@ -145,6 +145,10 @@ final class DiskScrub implements Worker.Owner {
   }
 
   void run() {
+    rounds.supervise(RETRY_INTERVAL, this::loop);
+  }
+
+  private void loop() throws InterruptedException {
     try {
       control.await(startDelay);
       while (!control.isClosed()) {
@@ -157,8 +161,6 @@ final class DiskScrub implements Worker.Owner {
           control.await(RETRY_INTERVAL);
         }
       }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
     } finally {
       memory.releaseIdle();
     }

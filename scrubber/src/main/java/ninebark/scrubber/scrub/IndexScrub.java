@@ -84,25 +84,24 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
   }
 
   void run() {
+    rounds.supervise(LOOK_INTERVAL, this::loop);
+  }
+
+  private void loop() throws InterruptedException {
     int startsSeen = control.starts();
     var due = clock.instant().plus(config.startDelay());
     var damageDue = clock.instant();
-    try {
-      while (!control.isClosed()) {
-        boolean isRequested = control.starts() != startsSeen;
-        boolean readsFoundDamage = index.hasFoundDamage() && !clock.instant().isBefore(damageDue);
-        if (readsFoundDamage
-            || (control.pausedUntil().isEmpty()
-                && (isRequested || !clock.instant().isBefore(due)))) {
-          startsSeen = control.starts();
-          var _ = rounds.attempt(this::inspect);
-          due = clock.instant().plus(config.interval(DeviceClass.FLASH));
-          damageDue = clock.instant().plus(DAMAGE_INTERVAL);
-        }
-        control.await(LOOK_INTERVAL);
+    while (!control.isClosed()) {
+      boolean isRequested = control.starts() != startsSeen;
+      boolean readsFoundDamage = index.hasFoundDamage() && !clock.instant().isBefore(damageDue);
+      if (readsFoundDamage
+          || (control.pausedUntil().isEmpty() && (isRequested || !clock.instant().isBefore(due)))) {
+        startsSeen = control.starts();
+        var _ = rounds.attempt(this::inspect);
+        due = clock.instant().plus(config.interval(DeviceClass.FLASH));
+        damageDue = clock.instant().plus(DAMAGE_INTERVAL);
       }
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
+      control.await(LOOK_INTERVAL);
     }
   }
 

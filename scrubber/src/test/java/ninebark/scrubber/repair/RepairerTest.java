@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
@@ -42,9 +43,13 @@ class RepairerTest {
   private final List<StripeKey> repaired = Collections.synchronizedList(new ArrayList<>());
   private final CountDownLatch allRepaired = new CountDownLatch(STRIPES);
   private final AtomicInteger noteCount = new AtomicInteger();
+  private final AtomicBoolean interruptsOnce = new AtomicBoolean();
 
   private void note(Collection<? extends JournalRecord> changes) {
     noteCount.incrementAndGet();
+    if (interruptsOnce.getAndSet(false)) {
+      Thread.currentThread().interrupt();
+    }
     for (var change : changes) {
       switch (change) {
         case JournalRecord.Lost(var loss) -> journal.put(loss.stripe(), loss);
@@ -117,6 +122,16 @@ class RepairerTest {
     losses.forEach(loss -> lostCounts.put(loss.stripe(), loss.unreadable().size()));
     assertThat(repaired.stream().map(lostCounts::get).toList())
         .isSortedAccordingTo(Collections.reverseOrder());
+  }
+
+  @Test
+  void an_interrupt_without_close_does_not_end_repair() throws Exception {
+    interruptsOnce.set(true);
+    try (var repair = repair(1, List.of())) {
+      losses().forEach(repair::report);
+      repair.start();
+      awaitAllWhole();
+    }
   }
 
   @Test

@@ -35,6 +35,8 @@ import ninebark.storagenode.StoredShard;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The scrub of one disk. */
 @Tag("gate")
@@ -141,28 +143,38 @@ class DiskScrubTest {
   }
 
   @Test
-  void a_pass_continues_after_a_restart() throws Exception {
+  void an_interrupt_without_close_does_not_end_the_scrub() throws Exception {
+    fill(50);
+    var scrub = scrub(ScrubProgress.first(id, now), 0, Optional.empty());
+    var thread = Thread.ofVirtual().start(scrub::run);
+    await(() -> scrub.progress().isDone());
+
+    thread.interrupt();
+    control.start();
+
+    await(() -> scrub.progress().pass() == 2 && scrub.progress().isDone());
+    control.close();
+    thread.join();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void a_pass_continues_after_a_restart(int firstGroup) throws Exception {
     fill(600);
-    for (int firstGroup : new int[] {0, 5}) {
-      read.clear();
-      var order = new ArrayList<>(storedBytes());
-      Collections.sort(order);
-      Collections.rotate(
-          order, -(int) order.stream().filter(key -> key.group().value() < firstGroup).count());
-      int stop = 150;
-      var first = scrub(ScrubProgress.first(id, now), firstGroup, Optional.empty());
-      var progress = ScrubProgress.first(id, now);
-      for (int i = 0; i < stop; i++) {
-        progress = progress.checked(order.get(i), 128, 0);
-      }
-      assertThat(first.progress().shardCount()).isZero();
-      var second = scrub(progress, firstGroup, Optional.empty());
-      var thread = Thread.ofVirtual().start(second::run);
-      await(() -> second.progress().isDone());
-      thread.interrupt();
-      thread.join();
-      assertThat(read).isEqualTo(order.subList(stop, order.size()));
+    var order = new ArrayList<>(storedBytes());
+    Collections.sort(order);
+    Collections.rotate(
+        order, -(int) order.stream().filter(key -> key.group().value() < firstGroup).count());
+    int stop = 150;
+    var first = scrub(ScrubProgress.first(id, now), firstGroup, Optional.empty());
+    var progress = ScrubProgress.first(id, now);
+    for (int i = 0; i < stop; i++) {
+      progress = progress.checked(order.get(i), 128, 0);
     }
+    assertThat(first.progress().shardCount()).isZero();
+    var second = scrub(progress, firstGroup, Optional.empty());
+    runUntil(second, () -> second.progress().isDone());
+    assertThat(read).isEqualTo(order.subList(stop, order.size()));
   }
 
   @Test

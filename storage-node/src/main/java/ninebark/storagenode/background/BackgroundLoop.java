@@ -39,23 +39,20 @@ public final class BackgroundLoop implements Worker, AutoCloseable {
     rounds = new WorkerRounds(name, () -> closing);
     this.failureDelay = failureDelay;
     this.round = round;
-    worker = Thread.ofVirtual().name(name).unstarted(this::run);
+    worker =
+        Thread.ofVirtual().name(name).unstarted(() -> rounds.supervise(failureDelay, this::loop));
   }
 
   public void start() {
     worker.start();
   }
 
-  private void run() {
+  private void loop() throws InterruptedException {
     while (!closing) {
-      try {
-        // The pause comes first, so that it also follows an interrupted round.
-        Thread.sleep(delay);
-        delay = failureDelay;
-        var _ = rounds.attempt(() -> delay = round.run());
-      } catch (InterruptedException _) {
-        delay = failureDelay;
-        rounds.recordFailure("interrupted");
+      boolean hasSucceeded = rounds.attempt(() -> delay = round.run());
+      // The round may have consumed the interrupt of a close.
+      if (!closing) {
+        Thread.sleep(hasSucceeded ? delay : failureDelay);
       }
     }
   }

@@ -30,12 +30,35 @@ public final class WorkerRounds implements Worker {
     void run() throws IOException, InterruptedException;
   }
 
+  /** Rounds and pauses, until the worker is stopped. */
+  @FunctionalInterface
+  public interface Loop {
+    void run() throws InterruptedException;
+  }
+
   /**
    * @param isClosing returns true once the worker is stopped, which makes reads and writes fail
    */
   public WorkerRounds(String name, BooleanSupplier isClosing) {
     this.name = name;
     this.isClosing = isClosing;
+  }
+
+  /**
+   * Runs the worker's loop until the worker is stopped. An interrupt that ends the loop earlier
+   * counts as a failed round, and the loop restarts after the delay.
+   */
+  public void supervise(Duration restartDelay, Loop loop) {
+    var delay = Duration.ZERO;
+    while (!isClosing.getAsBoolean()) {
+      try {
+        Thread.sleep(delay);
+        loop.run();
+      } catch (InterruptedException _) {
+        recordFailure("interrupted");
+      }
+      delay = restartDelay;
+    }
   }
 
   /** Runs one round, and returns true if it has succeeded. */
@@ -54,7 +77,7 @@ public final class WorkerRounds implements Worker {
   }
 
   /** Records and logs a failed round, unless the worker is being stopped. */
-  void recordFailure(String reason) {
+  private void recordFailure(String reason) {
     if (!isClosing.getAsBoolean()) {
       record(reason);
       LOG.warn("{}: failed, and is retried: {}", name, reason);
