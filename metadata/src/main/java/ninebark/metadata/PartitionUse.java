@@ -1,5 +1,6 @@
 package ninebark.metadata;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
@@ -31,17 +32,27 @@ public record PartitionUse(
    * The Raft group of a partition, by the ids of its replicas.
    *
    * @param responsive those that have responded to the leader in the last seconds, and the leader
+   * @param lagging those that respond, but lack entries that were committed {@link #MAX_LAG} ago
    * @param isSettled false while the members change, or differ from {@link Partition#replicas}
    */
-  public record Members(String leader, Set<String> all, Set<String> responsive, boolean isSettled) {
+  public record Members(
+      String leader,
+      Set<String> all,
+      Set<String> responsive,
+      Set<String> lagging,
+      boolean isSettled) {
+    /** A healthy follower lags by milliseconds. */
+    public static final Duration MAX_LAG = Duration.ofSeconds(30);
+
     public Members {
       all = Set.copyOf(all);
       responsive = Set.copyOf(responsive);
+      lagging = Set.copyOf(lagging);
     }
 
     /** Returns the group of a replica without others. */
     public static Members alone(String leader) {
-      return new Members(leader, Set.of(leader), Set.of(leader), true);
+      return new Members(leader, Set.of(leader), Set.of(leader), Set.of(), true);
     }
 
     /** Returns true if all replicas are where they should be, and respond. */

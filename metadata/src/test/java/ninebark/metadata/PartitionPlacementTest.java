@@ -153,11 +153,12 @@ class PartitionPlacementTest {
   @Test
   void leaders_move_until_their_numbers_differ_by_one() {
     var all = ids(servers(3));
-    var groups = new ArrayList<>(Collections.nCopies(7, new Members("r0", all, all, true)));
+    var groups =
+        new ArrayList<>(Collections.nCopies(7, new Members("r0", all, all, Set.of(), true)));
     for (int change = 0; change < 4; change++) {
       var successor = PartitionPlacement.nextLeader(groups).orElseThrow();
       assertThat(successor.position()).isPositive();
-      groups.set(successor.position(), new Members(successor.replica(), all, all, true));
+      groups.set(successor.position(), new Members(successor.replica(), all, all, Set.of(), true));
     }
     assertThat(PartitionPlacement.nextLeader(groups)).isEmpty();
     assertThat(

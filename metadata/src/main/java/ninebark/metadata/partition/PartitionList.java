@@ -127,13 +127,14 @@ public record PartitionList(List<Row> partitions, Optional<String> obstacle) {
   public static List<Row> withDown(List<Row> earlier, Partition down, SplitLimits limits) {
     var rows = new ArrayList<>(earlier);
     if (rows.stream().noneMatch(row -> row.number() == down.number())) {
-      var members = new PartitionUse.Members("", down.replicaIds(), Set.of(), true);
+      var members = new PartitionUse.Members("", down.replicaIds(), Set.of(), Set.of(), true);
       var use = new PartitionUse(members, 0, 0, 0, Optional.empty(), true, Optional.empty());
       rows.add(new Row(Optional.of(down), Optional.empty(), use, Optional.empty(), limits));
     }
     rows.replaceAll(
         row -> {
-          var silent = new PartitionUse.Members("", row.use.members().all(), Set.of(), true);
+          var silent =
+              new PartitionUse.Members("", row.use.members().all(), Set.of(), Set.of(), true);
           return row.number() == down.number()
               ? new Row(row.partition, row.from, row.use.withMembers(silent), row.hotKey, limits)
               : row;

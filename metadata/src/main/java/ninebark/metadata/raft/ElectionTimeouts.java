@@ -4,7 +4,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
@@ -57,23 +56,12 @@ final class ElectionTimeouts implements DivisionProperties {
 
   /** Lets a replica use such timeouts. */
   static void install(RaftServer.Division replica, HostedGroups groups) {
-    try {
-      var properties = replica.getClass().getDeclaredField("divisionProperties");
-      properties.setAccessible(true);
-      properties.set(
-          replica,
-          new ElectionTimeouts(
-              replica.properties(), replica.getInfo(), groups::count, System::nanoTime));
-      // Until then, Ratis would use its constants for the first election.
-      var isFirst = replica.getClass().getDeclaredField("firstElectionSinceStartup");
-      isFirst.setAccessible(true);
-      ((AtomicBoolean) isFirst.get(replica)).set(false);
-    } catch (ReflectiveOperationException changed) {
-      throw new IllegalStateException(
-          "Ratis: found no field '%s', expected version 3.3.0"
-              .formatted(Failures.describe(changed)),
-          changed);
-    }
+    var timeouts =
+        new ElectionTimeouts(
+            replica.properties(), replica.getInfo(), groups::count, System::nanoTime);
+    RatisFields.set(replica, "divisionProperties", timeouts);
+    // Until then, Ratis would use its constants for the first election.
+    ((AtomicBoolean) RatisFields.get(replica, "firstElectionSinceStartup")).set(false);
   }
 
   @Override

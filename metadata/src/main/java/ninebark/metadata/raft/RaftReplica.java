@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +47,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.AwaitToRun;
@@ -105,6 +105,8 @@ final class RaftReplica implements AutoCloseable {
   private final RaftServer.Division division;
   private final ReplicaService service;
   private final LogPurge logPurge;
+  private final AwaitToRun cacheEviction;
+  private final FollowerLag lag = new FollowerLag(System::nanoTime);
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final AtomicBoolean isFlushing = new AtomicBoolean();
@@ -131,6 +133,7 @@ final class RaftReplica implements AutoCloseable {
     this.division = division;
     this.service = service;
     this.logPurge = new LogPurge(config, folder, division);
+    this.cacheEviction = (AwaitToRun) RatisFields.get(division.getRaftLog(), "cacheEviction");
     // The division accepts requests directly, without a hop through the server's thread pool.
     this.direct = division instanceof RaftClientAsynchronousProtocol takes ? takes : server;
   }
@@ -483,7 +486,18 @@ final class RaftReplica implements AutoCloseable {
         responsive.add(RaftPeerId.valueOf(each.getId().getId()).toString());
       }
     }
-    return new PartitionUse.Members(leader().orElse(""), all, responsive, isSettled);
+    return new PartitionUse.Members(
+        leader().orElse(""), all, responsive, lagging(responsive), isSettled);
+  }
+
+  private Set<String> lagging(Set<String> responsive) {
+    var commitIndexes = new HashMap<String, Long>();
+    for (var each : division.getCommitInfos()) {
+      commitIndexes.put(
+          RaftPeerId.valueOf(each.getServer().getId()).toString(), each.getCommitIndex());
+    }
+    commitIndexes.keySet().retainAll(responsive);
+    return lag.observe(commitIndexes);
   }
 
   /** Returns the members of the group with their addresses. */
@@ -701,26 +715,13 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends the thread that evicts segments from the log's cache. Ratis would wait for it while it
-   * holds a lock that this thread needs (Ratis 3.3.0, SegmentedRaftLog).
-   */
-  private void stopCacheEviction() {
-    try {
-      var eviction = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
-      eviction.setAccessible(true);
-      ((AwaitToRun) eviction.get(division.getRaftLog())).close();
-    } catch (ReflectiveOperationException changed) {
-      throw new IllegalStateException(
-          "Ratis: found no field 'cacheEviction', expected version 3.3.0", changed);
-    }
-  }
-
   @Override
   public void close() throws IOException {
     if (division.getInfo().isAlive()) {
       awaitUpdater();
-      stopCacheEviction();
+      // Ratis would wait for this thread while it holds a lock that the thread needs (Ratis 3.3.0,
+      // SegmentedRaftLog).
+      cacheEviction.close();
     }
     if (isRoot) {
       service.refuseConnections();

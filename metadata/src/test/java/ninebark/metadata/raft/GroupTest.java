@@ -8,8 +8,10 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import ninebark.metadata.Bucket;
@@ -22,6 +24,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Versioning;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -151,6 +154,35 @@ class GroupTest {
       group.commonHash();
       assertThat(group.panics).isEmpty();
     }
+  }
+
+  @Test
+  void a_follower_whose_log_hangs_counts_as_lagging_until_it_has_caught_up() throws Exception {
+    var hook = "SegmentedRaftLogWorker.runWorker";
+    var disk = new CompletableFuture<Boolean>();
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
+      group.startAll();
+      var bucket = bucket(group.replica("r1"));
+      group.commonHash();
+      group.stop("r3");
+      group.replica("r1").submit(RaftIndexTest.put(bucket, "key", "body"));
+      CodeInjectionForTesting.put(hook, (_, _, _) -> disk.join());
+      try {
+        group.start("r3");
+        awaitLagging(group, Set.of("r3"));
+      } finally {
+        CodeInjectionForTesting.remove(hook);
+        disk.complete(true);
+      }
+      group.commonHash();
+      awaitLagging(group, Set.of());
+    }
+  }
+
+  private static void awaitLagging(TestGroup group, Set<String> ids) throws Exception {
+    TestGroup.awaitPatiently(
+        "the lagging replicas " + ids,
+        () -> group.replica(group.leader()).groupMembers().lagging().equals(ids) ? true : null);
   }
 
   @Test

@@ -35,6 +35,10 @@ enum FindingText {
       Level.WARNING,
       "partition {1} of the index lacks its replica on {index-2}",
       "wait, and stop no other replica: it is repaired from the others; if that lasts, read its log"),
+  INDEX_REPLICA_LAGS(
+      Level.WARNING,
+      "index replica {index-2} lags by more than {30 s} in partition {0}",
+      "stop no other replica; if it does not catch up, check its drive and its log, and restart it"),
   COMMAND_FAILED(
       Level.WARNING,
       "the index failed to apply a command {5 min} ago, because of a bug; the command had no effect",

@@ -15,6 +15,7 @@ import ninebark.gateway.remote.backup.BackupStatus;
 import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.gateway.remote.tier.TierStatus;
 import ninebark.metadata.ChangeFeed;
+import ninebark.metadata.PartitionUse;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
@@ -419,6 +420,13 @@ final class Findings {
       partition
           .problem()
           .ifPresent(problem -> report(FindingText.PARTITION_BUSY, partition.number(), problem));
+      for (var replica : new TreeSet<>(partition.use().members().lagging())) {
+        report(
+            FindingText.INDEX_REPLICA_LAGS,
+            replica,
+            Amounts.span(PartitionUse.Members.MAX_LAG),
+            partition.number());
+      }
     }
   }
 

@@ -477,7 +477,8 @@ class StatusEvaluationTest {
   }
 
   private static PartitionList.Row idle(Optional<Partition> partition, String... members) {
-    var group = new PartitionUse.Members(members[0], Set.of(members), Set.of(members), true);
+    var group =
+        new PartitionUse.Members(members[0], Set.of(members), Set.of(members), Set.of(), true);
     var use = new PartitionUse(group, 9, 9, 0, Optional.empty(), true, Optional.empty());
     return new PartitionList.Row(
         partition, Optional.empty(), use, Optional.empty(), SplitLimits.DEFAULT);
@@ -513,7 +514,8 @@ class StatusEvaluationTest {
     var use =
         row.use()
             .withMembers(
-                new PartitionUse.Members("index-1", three, Set.of("index-1", "index-3"), true));
+                new PartitionUse.Members(
+                    "index-1", three, Set.of("index-1", "index-3"), Set.of(), true));
     trouble =
         only(
             all ->
@@ -524,6 +526,23 @@ class StatusEvaluationTest {
                             row.partition(), row.from(), use, row.hotKey(), row.limits())));
     assertThat(evaluated().headline())
         .contains("partition 4 of the index lacks its replica on index-2");
+  }
+
+  @Test
+  void a_replica_that_responds_but_lags_is_reported_for_each_partition() {
+    assertThat(headlineWithOfflineReplicas(0)).startsWith("OK");
+    var three = Set.of("index-1", "index-2", "index-3");
+    var members = new PartitionUse.Members("index-1", three, three, Set.of("index-2"), true);
+    for (var row : trouble.partitions()) {
+      var use = row.use().withMembers(members);
+      var lagging =
+          new PartitionList.Row(row.partition(), row.from(), use, row.hotKey(), row.limits());
+      trouble = only(all -> all.partitions = List.of(lagging));
+
+      assertThat(evaluated().headline())
+          .startsWith("WARNING")
+          .contains("index-2 lags by more than 30 s in partition " + row.number());
+    }
   }
 
   @Test
