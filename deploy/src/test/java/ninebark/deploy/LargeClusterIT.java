@@ -30,6 +30,7 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.fixture.TarWriter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -62,7 +63,8 @@ class LargeClusterIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(45);
 
-  @TempDir Path folder;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private Path folder;
 
   /** Commands replace {@code System.out} while they run. */
   private final PrintStream out = System.out;

@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
@@ -63,6 +65,9 @@ public final class IndexMembers implements AutoCloseable {
 
   private final IndexGroup configured;
   private final LeaderClient client;
+
+  /** When to replace the connection to each replica whose requests time out. */
+  private final Map<RaftPeerId, Deadline> reconnects = new ConcurrentHashMap<>();
 
   /** Members when a leader was last found; the configured ones may have been replaced since. */
   private volatile List<RaftPeer> lastSeen = List.of();
@@ -501,12 +506,11 @@ public final class IndexMembers implements AutoCloseable {
       try {
         return info(peer);
       } catch (IOException failure) {
-        boolean isBusy = Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
         // A server starts its replica of a partition when it is invited.
         boolean isJoining =
             Failures.describe(failure).contains(configured.raftId() + " not found")
                 || Failures.describe(failure).contains("is uninitialized");
-        if (!(isBusy || isJoining) || deadline.left().isZero()) {
+        if (!(isTimeout(failure) || isJoining) || deadline.left().isZero()) {
           throw failure;
         }
       }
@@ -519,9 +523,10 @@ public final class IndexMembers implements AutoCloseable {
     GroupInfoReply reply;
     try {
       reply = ratis().getGroupManagementApi(peer.getId()).info(configured.raftId());
+      reconnects.remove(peer.getId());
     } catch (IOException | RuntimeException e) {
-      // Ratis does not wrap gRPC's own failures here. The next call then reconnects immediately.
-      ratis().getClientRpc().handleException(peer.getId(), e, true);
+      // Ratis does not wrap gRPC's own failures here.
+      reconnectIfBroken(peer.getId(), e);
       throw new IOException(
           "replica " + peer.getId() + " at " + peer.getAddress() + ": " + Failures.describe(e), e);
     }
@@ -529,6 +534,20 @@ public final class IndexMembers implements AutoCloseable {
       throw new IOException("replica " + peer.getId() + " refused: " + failure(reply));
     }
     return reply;
+  }
+
+  /** Lets the next call reconnect at once, unless the handshake may only be slow. */
+  private void reconnectIfBroken(RaftPeerId id, Exception failure) {
+    var due =
+        reconnects.computeIfAbsent(id, _ -> Deadline.after(ReplicaConnection.CONNECT_TIMEOUT));
+    if (!isTimeout(failure) || due.left().isZero()) {
+      reconnects.remove(id);
+      ratis().getClientRpc().handleException(id, failure, true);
+    }
+  }
+
+  private static boolean isTimeout(Exception failure) {
+    return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
   }
 
   LeaderClient client() {

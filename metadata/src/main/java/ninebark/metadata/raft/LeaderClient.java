@@ -54,6 +54,10 @@ final class LeaderClient implements AutoCloseable {
   private static final TimeDuration ATTEMPT_TIMEOUT =
       TimeDuration.valueOf(1500, TimeUnit.MILLISECONDS);
 
+  /** For an attempt that opens a connection of its own. */
+  private static final TimeDuration CONNECT_TIMEOUT =
+      TimeDuration.valueOf(ReplicaConnection.CONNECT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+
   private static final int MAX_ATTEMPTS = 8;
   private static final TimeDuration RETRY_DELAY = TimeDuration.valueOf(25, TimeUnit.MILLISECONDS);
 
@@ -196,7 +200,7 @@ final class LeaderClient implements AutoCloseable {
   long commitNoOp(RaftPeerId leader, List<RaftPeer> members, InstantSource clock)
       throws IOException {
     var envelope = new EntryFormat.Envelope(UUID.randomUUID(), 1, 0, clock.millis());
-    try (var client = clientOf(leader, members, ATTEMPT_TIMEOUT)) {
+    try (var client = clientOf(leader, members, CONNECT_TIMEOUT)) {
       var reply = client.io().send(message(EntryFormat.encode(envelope, List.of())));
       var _ = content(reply);
       return reply.getLogIndex();
@@ -210,7 +214,7 @@ final class LeaderClient implements AutoCloseable {
    */
   void transferLeadership(RaftPeerId leader, List<RaftPeer> members, Optional<RaftPeerId> to)
       throws IOException {
-    try (var client = clientOf(leader, members, ATTEMPT_TIMEOUT)) {
+    try (var client = clientOf(leader, members, CONNECT_TIMEOUT)) {
       var reply =
           client
               .admin()

@@ -32,6 +32,12 @@ final class ReplicaConnection implements AutoCloseable {
   /** Longer than most requests take; a retried entry gets its first replies. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(1500);
 
+  /**
+   * A new connection is kept for so long without a response. Under overload a handshake outlasts
+   * the timeout of a request, and so would that of each replacement.
+   */
+  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
   /** Interval of the search for overdue requests. A timer for each would cost more than sending. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
@@ -100,8 +106,10 @@ final class ReplicaConnection implements AutoCloseable {
     private final ManagedChannel channel;
     private final Map<Kind, Stream> streams = new EnumMap<>(Kind.class);
     private final AtomicBoolean isChecked = new AtomicBoolean();
-    private volatile long receivedNanos = System.nanoTime();
     private volatile long sentNanos;
+
+    /** From then on, an overdue request ends this connection. Each response renews it. */
+    private volatile long expiryNanos = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
 
     /** The reason why this connection ended. */
     private volatile Optional<String> ended = Optional.empty();
@@ -149,7 +157,7 @@ final class ReplicaConnection implements AutoCloseable {
         isOverdue |= stream.failOverdue(now);
         isWaiting |= !stream.outstanding.isEmpty();
       }
-      if (isOverdue && now - receivedNanos > REQUEST_TIMEOUT.toNanos()) {
+      if (isOverdue && now - expiryNanos > 0) {
         end("replica at " + address + ": does not respond");
         return;
       }
@@ -216,7 +224,7 @@ final class ReplicaConnection implements AutoCloseable {
 
     @Override
     public void onMessage(ReplicaFrame frame) {
-      owner.receivedNanos = System.nanoTime();
+      owner.expiryNanos = System.nanoTime() + REQUEST_TIMEOUT.toNanos();
       if (++responseCount % CREDIT == 0) {
         call.request(CREDIT);
       }
