@@ -154,9 +154,9 @@ final class IndexServers {
 
       @Override
       public CompletableFuture<byte[]> query(byte[] query) {
-        var leader = log.leader();
+        var reader = log.reader();
         return network.request(
-            host, leader.host, LEADER_TIMEOUT, response -> log.query(leader, query, response));
+            host, reader.host, LEADER_TIMEOUT, response -> log.query(reader, query, response));
       }
     };
   }

@@ -222,6 +222,7 @@ final class ReplicatedLog {
   /** The replica that a majority has elected; it may not be able to reach them any more. */
   private Replica leader;
 
+  private Optional<Replica> formerLeader = Optional.empty();
   private boolean isRemoved;
 
   /**
@@ -326,6 +327,7 @@ final class ReplicatedLog {
   void elect() {
     var able = replicas.stream().filter(one -> one != leader && hasMajority(one)).toList();
     if (!able.isEmpty()) {
+      formerLeader = Optional.of(leader);
       leader = able.get(scheduler.random().nextInt(able.size()));
     }
   }
@@ -333,6 +335,13 @@ final class ReplicatedLog {
   /** Returns the replica that clients find when they ask for the leader. */
   Replica leader() {
     return leader;
+  }
+
+  /** Returns the replica that gets queries. Clients stay with a former leader while it answers. */
+  Replica reader() {
+    return formerLeader
+        .filter(former -> fault == Fault.STALE_READS && former.host.isUp())
+        .orElse(leader);
   }
 
   /** Handles a proposed entry on the host of a replica. */

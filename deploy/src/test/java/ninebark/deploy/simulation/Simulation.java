@@ -28,6 +28,9 @@ final class Simulation {
   private static final Speeds SPEEDS = new Speeds();
   private static final int MAX_POLLS = 10_000;
 
+  /** So many short clusters must reveal a planted fault. A time would depend on the machine. */
+  private static final int SEARCHED_CLUSTERS = 60;
+
   /** If a real thread took part, a few of so many histories would differ. */
   private static final int MONITOR_HISTORIES = 30;
 
@@ -45,9 +48,9 @@ final class Simulation {
   private Simulation() {}
 
   /**
-   * Usage: {@code replay SEED}, {@code short SEED}, {@code repeat SEED}, {@code find FAULT
-   * SECONDS}, {@code run SECONDS [SEED]}, {@code poll} or {@code monitors}. Exits with 1 if a
-   * guarantee was broken, or if a planted fault was not found.
+   * Usage: {@code replay SEED}, {@code short SEED}, {@code repeat SEED}, {@code find FAULT}, {@code
+   * run SECONDS [SEED]}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken,
+   * or if a planted fault was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.
@@ -68,8 +71,7 @@ final class Simulation {
         switch (arguments[0]) {
           case "replay" -> isGood(Long.parseLong(arguments[1]), BUSY_TIME);
           case "repeat" -> isRepeatable(Long.parseLong(arguments[1]));
-          case "find" ->
-              isFound(ReplicatedLog.Fault.valueOf(arguments[1]), Long.parseLong(arguments[2]));
+          case "find" -> isFound(ReplicatedLog.Fault.valueOf(arguments[1]));
           case "short" -> isGood(Long.parseLong(arguments[1]), SHORT_BUSY_TIME);
           case "run" ->
               run(
@@ -212,12 +214,12 @@ final class Simulation {
     }
   }
 
-  private static boolean isFound(ReplicatedLog.Fault fault, long seconds) throws IOException {
-    long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
-    for (long seed = 1; System.nanoTime() < end; seed++) {
-      var result = simulate(seed, fault, BUSY_TIME);
+  private static boolean isFound(ReplicatedLog.Fault fault) throws IOException {
+    for (long seed = 1; seed <= SEARCHED_CLUSTERS; seed++) {
+      var result = simulate(seed, fault, SHORT_BUSY_TIME);
+      System.out.printf(
+          "seed %d: %s%n", seed, result.violation.map(Throwable::toString).orElse("nothing found"));
       if (result.violation.filter(Violation.class::isInstance).isPresent()) {
-        System.out.printf("%s found with seed %d: %s%n", fault, seed, result.violation.get());
         return true;
       }
     }

@@ -43,9 +43,6 @@ class SimulationTest {
    */
   private static final long PROCESS_MINUTES = 45;
 
-  /** Time to find a fault that was put into the store. */
-  private static final String SECONDS = "600";
-
   @TempDir private Path folder;
 
   /** Packs the classes that the JVM needs before the others. */
@@ -98,7 +95,7 @@ class SimulationTest {
                 // The number of event loops depends on it.
                 "-XX:ActiveProcessorCount=2",
                 // The optimizing compiler pays off after minutes.
-                Long.getLong(LONG_RUN) == null && !Boolean.getBoolean("ninebark.soak")
+                Long.getLong(LONG_RUN) == null
                     ? "-XX:TieredStopAtLevel=1"
                     : "-XX:+TieredCompilation",
                 "-XX:+UseSerialGC",
@@ -200,7 +197,7 @@ class SimulationTest {
   @Tag("gate")
   void an_acknowledged_entry_that_a_replica_lacks_is_found()
       throws IOException, InterruptedException {
-    simulate("find", ReplicatedLog.Fault.EARLY_ACKNOWLEDGEMENT.name(), SECONDS);
+    simulate("find", ReplicatedLog.Fault.EARLY_ACKNOWLEDGEMENT.name());
   }
 
   @ParameterizedTest
@@ -208,7 +205,7 @@ class SimulationTest {
   @EnumSource(value = ReplicatedLog.Fault.class, mode = EXCLUDE, names = "NONE")
   void each_broken_promise_of_the_log_is_found(ReplicatedLog.Fault fault)
       throws IOException, InterruptedException {
-    simulate("find", fault.name(), SECONDS);
+    simulate("find", fault.name());
   }
 
   @ParameterizedTest
@@ -223,7 +220,8 @@ class SimulationTest {
   @EnumSource(PlantedFault.class)
   void a_fault_of_each_part_is_found(PlantedFault fault) throws IOException, InterruptedException {
     plant(fault.source, fault.correct, fault.wrong);
-    simulate("find", ReplicatedLog.Fault.NONE.name(), SECONDS);
+    System.out.println("planted " + fault);
+    simulate("find", ReplicatedLog.Fault.NONE.name());
   }
 
   @Test
