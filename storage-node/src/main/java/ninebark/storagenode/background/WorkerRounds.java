@@ -45,8 +45,8 @@ public final class WorkerRounds implements Worker {
   }
 
   /**
-   * Runs the worker's loop until the worker is stopped. An interrupt that ends the loop earlier
-   * counts as a failed round, and the loop restarts after the delay.
+   * Runs the worker's loop until the worker is stopped. If an interrupt ends the loop earlier, it
+   * restarts after the delay.
    */
   public void supervise(Duration restartDelay, Loop loop) {
     var delay = Duration.ZERO;
@@ -55,9 +55,8 @@ public final class WorkerRounds implements Worker {
         Thread.sleep(delay);
         loop.run();
       } catch (InterruptedException _) {
-        recordFailure("interrupted");
+        delay = restartDelay;
       }
-      delay = restartDelay;
     }
   }
 
@@ -69,6 +68,9 @@ public final class WorkerRounds implements Worker {
       return true;
     } catch (IOException failure) {
       recordFailure(Failures.describe(failure));
+    } catch (InterruptedException interrupt) {
+      recordFailure("interrupted");
+      throw interrupt;
     } catch (RuntimeException bug) {
       record("internal error");
       LOG.error("{}: internal error", name, bug);

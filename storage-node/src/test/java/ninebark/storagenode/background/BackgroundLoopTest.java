@@ -60,7 +60,8 @@ class BackgroundLoopTest {
                 })) {
       loop.start();
       third.await();
-      assertThat(loop.status().failedCount()).isEqualTo(2);
+      // The second interrupt hits a pause. As a failure, it would be reported until the next round.
+      assertThat(loop.status().failedCount()).isOne();
     }
   }
 
