@@ -55,9 +55,9 @@ public record PartitionUse(
       return new Members(leader, Set.of(leader), Set.of(leader), Set.of(), true);
     }
 
-    /** Returns true if all replicas are where they should be, and respond. */
+    /** Returns true if all replicas are where they should be, respond, and keep up. */
     public boolean isComplete() {
-      return isSettled && responsive.containsAll(all);
+      return isSettled && responsive.containsAll(all) && lagging.isEmpty();
     }
   }
 

@@ -66,7 +66,7 @@ public final class IndexMembers implements AutoCloseable {
   private final IndexGroup configured;
   private final LeaderClient client;
 
-  /** When to replace the connection to each replica whose requests time out. */
+  /** The deadline of each connection whose requests time out; then it is replaced. */
   private final Map<RaftPeerId, Deadline> reconnects = new ConcurrentHashMap<>();
 
   /** Members when a leader was last found; the configured ones may have been replaced since. */

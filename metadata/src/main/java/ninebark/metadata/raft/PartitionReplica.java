@@ -229,14 +229,15 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     }
   }
 
-  /** Lets a member lead that stays in the group; returns false if none responds. */
+  /** Lets a member lead that stays in the group; returns false if none is up to date. */
   private boolean handOver(RaftIndex leader) throws IOException {
     var members = leader.groupMembers();
     for (var other : leader.bounds().own().orElseThrow().replicas()) {
       var id = other.id();
       if (!id.equals(server.id())
           && members.all().contains(id)
-          && members.responsive().contains(id)) {
+          && members.responsive().contains(id)
+          && !members.lagging().contains(id)) {
         leader.members().transferLeadership(id);
         return true;
       }

@@ -170,6 +170,7 @@ class GroupTest {
       try {
         group.start("r3");
         awaitLagging(group, Set.of("r3"));
+        assertThat(group.replica(group.leader()).groupMembers().isComplete()).isFalse();
       } finally {
         CodeInjectionForTesting.remove(hook);
         disk.complete(true);

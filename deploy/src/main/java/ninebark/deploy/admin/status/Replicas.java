@@ -2,6 +2,8 @@ package ninebark.deploy.admin.status;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -54,13 +56,22 @@ sealed interface Replicas {
               .toList());
     }
 
-    /** Returns these replicas, which have the root partition, and those of each other one. */
+    /**
+     * Returns these replicas, which have the root partition, and those of each other one. One that
+     * lags counts as offline, because it does not help to commit.
+     */
     Stream<Reported> groups(List<PartitionList.Row> partitions) {
-      return Stream.concat(
-          Stream.of(this),
-          partitions.stream()
-              .filter(row -> row.number() != 0)
-              .map(row -> of(row).without(silentIn(row))));
+      var root = this;
+      var others = new ArrayList<Reported>();
+      for (var row : partitions) {
+        var lagging = row.use().members().lagging();
+        if (row.number() == 0) {
+          root = without(lagging);
+        } else {
+          others.add(of(row).without(silentIn(row)).without(lagging));
+        }
+      }
+      return Stream.concat(Stream.of(root), others.stream());
     }
 
     /** Returns the servers that are online, but whose replica of a partition does not respond. */
@@ -73,7 +84,7 @@ sealed interface Replicas {
           .toList();
     }
 
-    private Reported without(List<String> names) {
+    private Reported without(Collection<String> names) {
       return new Reported(
           all.stream()
               .map(one -> names.contains(one.name) ? Replica.offline(one.name, one.az) : one)

@@ -542,6 +542,11 @@ class StatusEvaluationTest {
       assertThat(evaluated().headline())
           .startsWith("WARNING")
           .contains("index-2 lags by more than 30 s in partition " + row.number());
+      assertThat(((Replicas.Reported) replicas).groups(trouble.partitions()))
+          .flatExtracting(Replicas.Reported::all)
+          .filteredOn(replica -> !replica.isOnline())
+          .extracting(Replicas.Replica::name)
+          .containsExactly("index-2");
     }
   }
 
