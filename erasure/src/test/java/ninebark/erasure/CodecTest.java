@@ -12,6 +12,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import ninebark.erasure.Scheme.Generator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,6 +32,7 @@ class CodecTest {
   }
 
   @ParameterizedTest
+  @Tag("gate")
   @MethodSource("coders")
   void reconstructs_all_thousand_and_one_losses_of_ten_plus_four(String coder) {
     for (var generator : Generator.values()) {

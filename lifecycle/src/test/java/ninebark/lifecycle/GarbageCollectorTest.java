@@ -40,6 +40,7 @@ import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.Stripes;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GarbageCollectorTest {
@@ -147,6 +148,7 @@ class GarbageCollectorTest {
   }
 
   @Test
+  @Tag("gate")
   void one_pass_forgets_all_uploads_that_were_completed_long_ago() throws IOException {
     var uploads = new ArrayList<UploadId>();
     for (int i = 1; i <= 1_001; i++) {

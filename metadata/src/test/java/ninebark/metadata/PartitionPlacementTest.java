@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import ninebark.metadata.Partition.Replica;
 import ninebark.metadata.PartitionPlacement.Server;
 import ninebark.metadata.PartitionUse.Members;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PartitionPlacementTest {
@@ -87,6 +88,7 @@ class PartitionPlacementTest {
   }
 
   @Test
+  @Tag("gate")
   void more_servers_share_three_replicas_in_different_azs() {
     var random = new Random(1);
     var partitions = partitions(30, servers(3));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import ninebark.bench.report.ResultComparison.Decision;
 import ninebark.bench.report.ResultComparison.Metric;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ResultComparisonTest {
@@ -32,6 +33,7 @@ class ResultComparisonTest {
   }
 
   @Test
+  @Tag("gate")
   void results_with_the_same_distribution_rarely_differ_significantly() {
     int called = 0;
     for (int seed = 0; seed < 100; seed++) {

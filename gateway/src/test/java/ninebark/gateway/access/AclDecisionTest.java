@@ -21,6 +21,7 @@ import ninebark.gateway.protocol.document.PublicAccessBlock;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Grant;
 import ninebark.metadata.Grant.Permission;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -197,6 +198,7 @@ class AclDecisionTest {
   }
 
   @Test
+  @Tag("gate")
   void every_combination_of_grants_and_policies_is_decided_as_the_guide_says() {
     int allowed = 0;
     int all = 0;

@@ -37,6 +37,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.fixture.MemoryStripes;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that data reaches another class complete and verified, or stays unchanged. */
@@ -256,6 +257,7 @@ class TransitionWorkerTest {
   }
 
   @Test
+  @Tag("gate")
   void an_object_with_too_many_stripes_for_one_command_moves_part_by_part() throws Exception {
     var upload = new UploadId("0".repeat(32));
     index.submit(

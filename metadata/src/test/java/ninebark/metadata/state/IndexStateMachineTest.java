@@ -34,6 +34,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IndexStateMachineTest {
@@ -356,6 +357,7 @@ class IndexStateMachineTest {
   }
 
   @Test
+  @Tag("gate")
   void a_range_of_an_object_of_ten_thousand_parts_is_found_by_seeking() {
     var bucket = bucket("bucket");
     var upload = upload(bucket, 9);

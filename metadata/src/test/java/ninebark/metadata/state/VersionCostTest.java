@@ -41,6 +41,7 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -147,6 +148,7 @@ class VersionCostTest {
   }
 
   @Test
+  @Tag("gate")
   void a_hundred_thousand_versions_do_not_slow_operations_on_one_version() {
     createBucket(Versioning.ENABLED);
     var oldest = ((Reply.PutObject.Stored) submit(put("a", stripes(1))).reply()).version();

@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.Relocation.Result;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FailedDisksTest {
@@ -152,6 +153,7 @@ class FailedDisksTest {
   }
 
   @Test
+  @Tag("gate")
   void any_history_of_failures_returns_and_moves_keeps_the_fault_tolerance() {
     for (int history = 0; history < 6; history++) {
       long seed = Long.getLong("ninebark.seed", 77L) + history;

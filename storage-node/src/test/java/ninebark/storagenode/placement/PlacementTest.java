@@ -18,6 +18,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.Placement.Demand;
 import ninebark.storagenode.placement.Placement.Result;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PlacementTest {
@@ -108,6 +109,7 @@ class PlacementTest {
   }
 
   @Test
+  @Tag("gate")
   void groups_are_spread_as_widely_as_any_topology_allows() {
     long seed = System.nanoTime();
     System.out.println("groups_are_spread_as_widely_as_any_topology_allows seed " + seed);

@@ -16,10 +16,12 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reading from disks with damaged or missing files. */
+@Tag("gate")
 class DamageTest {
   @TempDir Path folder;
   private TestCluster cluster;

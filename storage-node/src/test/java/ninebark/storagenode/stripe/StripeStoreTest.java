@@ -29,6 +29,7 @@ import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -323,6 +324,7 @@ class StripeStoreTest {
   }
 
   @Test
+  @Tag("gate")
   void other_schemes_work_too() throws IOException {
     for (var scheme :
         List.of(Scheme.rs(1, 2), Scheme.rs(4, 2), Scheme.rs(10, 4), Scheme.rs(3, 0))) {

@@ -20,6 +20,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.Placement;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,6 +60,7 @@ class PlacementDurabilityTest {
   }
 
   @ParameterizedTest(name = "{0} over {1} AZs: {2} of the nodes are lost at once")
+  @Tag("gate")
   @CsvSource({"'6,2', 4, 5", "'6,2', 4, 8", "'5,4', 3, 12", "'10,4', 4, 14"})
   void random_node_losses_hit_real_groups_as_often_as_the_formula_says(
       String shape, int azCount, int dead) {

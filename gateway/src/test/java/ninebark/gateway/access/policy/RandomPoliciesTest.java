@@ -289,6 +289,7 @@ class RandomPoliciesTest {
   }
 
   @Test
+  @Tag("gate")
   void another_deny_never_allows_more_and_another_allow_never_allows_less() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + POLICIES; seed++) {
       random.setSeed(seed);

@@ -15,6 +15,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import ninebark.gateway.http.TestCertificate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,7 @@ class DestinationConfigTest {
 
   /** Some client libraries do not ask Java to compare the names. */
   @Test
+  @Tag("gate")
   void a_certificate_for_another_host_is_refused() throws Exception {
     assertThat(isAccepted("localhost")).isTrue();
     assertThat(isAccepted("other.example")).isFalse();

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashMap;
 import java.util.Random;
 import ninebark.storagenode.StripeId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the table with a map. */
 class PackSizesTest {
   @Test
+  @Tag("gate")
   void any_history_equals_a_map_and_an_iteration_may_remove() {
     var random = new Random(1);
     var sizes = new PackSizes();

@@ -237,6 +237,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("gate")
   void each_kept_moment_comes_back_despite_crashes_merges_and_pruning() throws Exception {
     var random = new Random(1);
     var moments = new TreeMap<Instant, Map<String, String>>();

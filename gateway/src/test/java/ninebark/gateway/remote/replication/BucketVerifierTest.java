@@ -295,6 +295,7 @@ class BucketVerifierTest {
   }
 
   @Test
+  @Tag("gate")
   void a_large_bucket_with_a_slow_comparison_is_compared_less_often() throws Exception {
     fill(1_200);
     verify();
@@ -469,6 +470,7 @@ class BucketVerifierTest {
   }
 
   @Test
+  @Tag("gate")
   void a_resync_goes_on_behind_its_finished_keys_after_a_failure_and_a_restart() throws Exception {
     fill(1_200);
     isRefused = key -> key.value().endsWith("0000001.jpg");

@@ -13,6 +13,7 @@ import ninebark.metadata.BucketId;
 import ninebark.metadata.Change;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.VersionId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -104,6 +105,7 @@ class CatchUpTest {
   }
 
   @ParameterizedTest
+  @Tag("gate")
   @ValueSource(ints = {1, 160, 500, 1_600, 4_000})
   void it_ends_within_half_the_time_of_the_cut_unless_full_speed_takes_longer(int writeRate) {
     double limit = Math.max(CUT.toSeconds() / 2.0, secondsAt(FULL_SPEED, writeRate));
