@@ -28,8 +28,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with three changes, and with {@link Votes}. Ratis creates it from this
- * class's name.
+ * Ratis' gRPC transport with three changes. Ratis creates it from this class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
  * vote for itself is saved when it becomes the leader, see {@link
@@ -68,7 +67,6 @@ public final class SyncedGrpc implements RpcType {
 
   private static final class Factory extends GrpcFactory {
     private final HostedGroups groups;
-    private final Votes votes = new Votes();
 
     /** For each group, completes when the entries of its last request are synced. */
     private final Map<ByteString, CompletableFuture<AppendEntriesReplyProto>> lastAppends =
@@ -140,7 +138,7 @@ public final class SyncedGrpc implements RpcType {
       if (!hardState.knowsTerm() && request.getCandidateLastEntry().getTerm() > 0) {
         throw new ServerNotReadyException(server.getId() + ": does not vote without a log");
       }
-      var reply = votes.request(server, request);
+      var reply = server.requestVote(request);
       if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
         hardState.save();
       } else {
