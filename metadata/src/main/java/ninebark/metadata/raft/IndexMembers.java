@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
@@ -189,7 +189,7 @@ public final class IndexMembers implements AutoCloseable {
     change(Optional.empty(), Optional.of(leaver));
   }
 
-  /** Replaces a replica by one that was started as a joining member, in one step. */
+  /** Replaces a replica by one that was started as a joining member: adds, and then removes. */
   public void replace(String leaver, IndexPeer joiner) throws IOException {
     change(Optional.of(joiner), Optional.of(leaver));
   }
@@ -247,16 +247,29 @@ public final class IndexMembers implements AutoCloseable {
   /** Takes the next step towards other members of a partition, whose replicas run already. */
   void changeTo(List<RaftPeer> current, List<IndexPeer> members) throws IOException {
     var wanted = members.stream().map(IndexGroup::raftPeer).toList();
-    // Ratis replaces a member only if more are kept than are new. So the smallest groups grow
-    // first.
-    boolean growsFirst =
-        !current.containsAll(wanted) && wanted.stream().filter(current::contains).count() < 2;
-    var target =
-        growsFirst ? Stream.concat(current.stream(), wanted.stream()).distinct().toList() : wanted;
+    var target = nextMembers(current, wanted);
     awaitJoiners(current, target);
     var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
     requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));
     setMembers(current, target);
+  }
+
+  /**
+   * Adds one member, or else removes one. A new leader of Ratis 3.3.0 ignores the old members of an
+   * unfinished change (LeaderStateImpl.StartupLogEntry). That is safe only if each old majority
+   * overlaps each new one.
+   */
+  private List<RaftPeer> nextMembers(List<RaftPeer> current, List<RaftPeer> wanted) {
+    var next = new ArrayList<>(current);
+    wanted.stream().filter(peer -> !current.contains(peer)).findFirst().ifPresent(next::add);
+    if (next.size() == current.size()) {
+      // An offline one goes first, so that a majority remains.
+      current.stream()
+          .filter(peer -> !wanted.contains(peer))
+          .min(Comparator.comparing(peer -> responds(peer, Deadline.after(Duration.ZERO))))
+          .ifPresent(next::remove);
+    }
+    return next;
   }
 
   private void awaitJoiners(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
@@ -290,10 +303,12 @@ public final class IndexMembers implements AutoCloseable {
     if (joiner.isPresent()) {
       var peer = IndexGroup.raftPeer(joiner.get());
       if (current.stream().anyMatch(member -> member.getId().equals(peer.getId()))) {
+        var advice =
+            leaver.map(
+                id -> ". To finish an interrupted move, run 'ninebark index remove " + id + "'");
         throw new IOException(
-            "replica "
-                + peer.getId()
-                + ": is already a member of the index; an id can be used only once");
+            "replica %s: is already a member of the index; an id can be used only once%s"
+                .formatted(peer.getId(), advice.orElse("")));
       }
       target.add(peer);
       if (target.size() > IndexGroup.MAX_REPLICAS) {
@@ -304,12 +319,17 @@ public final class IndexMembers implements AutoCloseable {
       requireUnused(peer);
     }
     requireMajority(current, target, joiner.map(IndexPeer::id));
-    setMembers(current, target);
+    var next = nextMembers(current, target);
+    setMembers(current, next);
+    if (next.size() > target.size()) {
+      setMembers(next, target);
+    }
   }
 
   /**
    * Replaces the current members by these, unless the members have changed meanwhile. Returns or
-   * fails when the leader has finished the change.
+   * fails when the leader has finished the change. They must differ by one: see {@link
+   * #nextMembers}.
    */
   void setMembers(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
     long begun = System.nanoTime();

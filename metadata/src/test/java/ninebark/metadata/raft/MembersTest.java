@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -24,10 +26,13 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 @Tag("gate")
@@ -67,6 +72,47 @@ class MembersTest {
     return TestGroup.files(replica.resolve("log"), "log_*").stream()
         .mapToLong(
             file -> Long.parseLong(file.getFileName().toString().replaceAll("^\\D+|-.*", "")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void each_entry_of_a_move_adds_or_removes_only_one_member(boolean isPartition) throws Exception {
+    try (var group = new TestGroup(folder, 4, IndexLimits.DEFAULT);
+        var members = IndexMembers.connect(group.group, TestGroup.PLAINTEXT)) {
+      var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 3));
+      for (var id : List.of("r2", "r3")) {
+        group.open(id, new ReplicaMembership.InitialMember(founders, id, TestGroup.PLAINTEXT));
+      }
+      group.leader();
+      group.open("r4", new ReplicaMembership.JoiningMember(group.group, "r4", TestGroup.PLAINTEXT));
+
+      if (isPartition) {
+        while (ids(members).contains("r1")) {
+          members.changeTo(members.lastSeen(), group.group.peers().subList(1, 4));
+        }
+      } else {
+        members.replace("r1", group.group.peer("r4"));
+      }
+
+      assertThat(memberships(group.replica(group.leader())))
+          .containsExactly("r1 r2 r3", "r1 r2 r3 r4", "r2 r3 r4");
+    }
+  }
+
+  /** Returns the members that the entries of a log name, without repetitions. */
+  private static Set<String> memberships(RaftIndex index) throws Exception {
+    var division = RatisFields.get(RatisFields.get(index, "replica"), "division");
+    var log = ((RaftServer.Division) division).getRaftLog();
+    var all = new LinkedHashSet<String>();
+    for (long entry = log.getStartIndex(); entry < log.getNextIndex(); entry++) {
+      if (log.get(entry).hasConfigurationEntry()) {
+        var ids =
+            log.get(entry).getConfigurationEntry().getPeersList().stream()
+                .map(peer -> peer.getId().toStringUtf8());
+        all.add(String.join(" ", ids.sorted().toList()));
+      }
+    }
+    return all;
   }
 
   private static List<String> ids(IndexMembers members) throws Exception {
