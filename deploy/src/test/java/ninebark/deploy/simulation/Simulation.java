@@ -28,7 +28,7 @@ final class Simulation {
   private static final Speeds SPEEDS = new Speeds();
   private static final int MAX_POLLS = 10_000;
 
-  /** So many short clusters must reveal a planted fault. A time would depend on the machine. */
+  /** Maximum number of seeds to detect a planted fault. A time limit depends on the machine. */
   private static final int SEARCHED_CLUSTERS = 60;
 
   /** If a real thread took part, a few of so many histories would differ. */

@@ -33,8 +33,8 @@ final class ReplicaConnection implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(1500);
 
   /**
-   * A new connection is kept for so long without a response. Under overload a handshake outlasts
-   * the timeout of a request, and so would that of each replacement.
+   * Timeout for the first response on a new connection. Under overload a handshake outlasts the
+   * request timeout, and reconnecting would only restart it.
    */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
