@@ -54,8 +54,8 @@ class ChangeSenderTest {
   /** The buckets whose changes have begun to arrive, and never finish. */
   private final Set<String> slowBuckets = ConcurrentHashMap.newKeySet();
 
-  /** The buckets that have found no free slot, for which the sender looks up their owners. */
-  private final Set<String> queuedBuckets = ConcurrentHashMap.newKeySet();
+  /** The threads of slow buckets that have found no free slot, and have looked up their owners. */
+  private final Set<Thread> queuedThreads = ConcurrentHashMap.newKeySet();
 
   /** The gaps of each call of {@link Consumer#resync}. */
   private final List<List<Consumer.Gap>> misses = new CopyOnWriteArrayList<>();
@@ -171,8 +171,11 @@ class ChangeSenderTest {
     @SuppressWarnings("unchecked")
     public <R> R query(Query<R> query) throws IOException {
       if (query instanceof Query.FindBucket(var name)) {
-        queuedBuckets.add(name.value());
-        return buckets.query(query);
+        var found = buckets.query(query);
+        if (name.value().startsWith("slow")) {
+          queuedThreads.add(Thread.currentThread());
+        }
+        return found;
       }
       if (query instanceof Query.ListChanges list) {
         beforeReading.run();
@@ -398,6 +401,10 @@ class ChangeSenderTest {
     new CountDownLatch(1).await();
   }
 
+  private long waitingBacklogCount() {
+    return queuedThreads.stream().filter(each -> each.getState() == Thread.State.WAITING).count();
+  }
+
   @Test
   void few_backlogs_and_resyncs_go_to_a_site_at_once_and_new_changes_pass_them() {
     for (int i = 0; i < 20; i++) {
@@ -406,7 +413,7 @@ class ChangeSenderTest {
     }
     whileMissing = ChangeSenderTest::waitForEver;
     // A backlog that is read to its end keeps its slot only while others wait.
-    beforeReading = () -> Waiting.await(() -> queuedBuckets.size() >= 20 - 8);
+    beforeReading = () -> Waiting.await(() -> waitingBacklogCount() >= 20 - 8);
     sendUntil(() -> slowBuckets.size() >= 8 && misses.size() >= 8);
 
     var feed = add(new Feed(bucket("photos"), 0, COPY + "photos", 0, 3));
