@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import ninebark.storagenode.Deadline;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RemotePacks;
@@ -23,7 +23,11 @@ final class RemoteFetch {
   /** Bytes that were read ahead for a slow client give way to others after this time. */
   private static final Duration WINDOW_TIME = Duration.ofSeconds(10);
 
+  /** Bytes that were not read for so long are evicted although there is room. */
+  private static final Duration IDLE_TIME = Duration.ofMinutes(1);
+
   private final long maxBytes;
+  private final LongSupplier nanos;
 
   /** Guarded by this object, like the next field. */
   private final Map<Extent, Window> windows = new HashMap<>();
@@ -33,7 +37,12 @@ final class RemoteFetch {
   final RemotePacks packs;
 
   /** Bytes that were read ahead. */
-  private record Window(int from, ByteBuffer bytes, AtomicInteger unreadBytes, Deadline expiry) {
+  private record Window(
+      int from, ByteBuffer bytes, int unreadBytes, long fetchNanos, long readNanos) {
+    Window afterRead(Range range, long nowNanos) {
+      return new Window(from, bytes, unreadBytes - range.length(), fetchNanos, nowNanos);
+    }
+
     boolean contains(Range range) {
       return range.from() >= from && range.from() + range.length() <= from + bytes.limit();
     }
@@ -41,10 +50,12 @@ final class RemoteFetch {
 
   /**
    * @param maxBytes heap for bytes that were read ahead; without room, each piece is a request
+   * @param nanos a monotonic clock
    */
-  RemoteFetch(RemotePacks packs, long maxBytes) {
+  RemoteFetch(RemotePacks packs, long maxBytes, LongSupplier nanos) {
     this.packs = packs;
     this.maxBytes = maxBytes;
+    this.nanos = nanos;
   }
 
   /** Copies the ranges into memory, one after the other. */
@@ -79,9 +90,8 @@ final class RemoteFetch {
       var bytes = ByteBuffer.wrap(packs.read(extent, ahead.from(), length));
       // The end of a compressed stripe is read first, and then again.
       int unread = range.from() == ahead.from() ? length - range.length() : extent.plainLength();
-      keep(
-          extent,
-          new Window(ahead.from(), bytes, new AtomicInteger(unread), Deadline.after(WINDOW_TIME)));
+      long now = nanos.getAsLong();
+      keep(extent, new Window(ahead.from(), bytes, unread, now, now));
       return bytes.slice(range.from() - ahead.from(), range.length());
     } finally {
       release(length);
@@ -93,7 +103,8 @@ final class RemoteFetch {
     if (window == null || !window.contains(range)) {
       return Optional.empty();
     }
-    if (window.unreadBytes.addAndGet(-range.length()) <= 0
+    windows.put(extent, window.afterRead(range, nanos.getAsLong()));
+    if (window.unreadBytes <= range.length()
         && range.from() + range.length()
             >= Math.min(extent.plainLength(), window.from + window.bytes.limit())) {
       forget(extent);
@@ -102,15 +113,21 @@ final class RemoteFetch {
   }
 
   private synchronized boolean reserve(int bytes) {
+    long now = nanos.getAsLong();
+    evict(window -> now - window.readNanos >= IDLE_TIME.toNanos());
     if (reservedBytes + bytes > maxBytes) {
-      windows.keySet().stream()
-          .filter(extent -> windows.get(extent).expiry.left().isZero())
-          .toList()
-          .forEach(this::forget);
+      evict(window -> now - window.fetchNanos >= WINDOW_TIME.toNanos());
     }
     boolean hasRoom = reservedBytes + bytes <= maxBytes;
     reservedBytes += hasRoom ? bytes : 0;
     return hasRoom;
+  }
+
+  private synchronized void evict(Predicate<Window> isExpired) {
+    windows.keySet().stream()
+        .filter(extent -> isExpired.test(windows.get(extent)))
+        .toList()
+        .forEach(this::forget);
   }
 
   private synchronized void release(int bytes) {

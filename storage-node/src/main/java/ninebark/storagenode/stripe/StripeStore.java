@@ -203,7 +203,8 @@ public final class StripeStore implements Stripes, AutoCloseable {
         Optional.of(
             new RemoteFetch(
                 remotePacks,
-                Math.min(config.readMemoryBytes(), Runtime.getRuntime().maxMemory() / 8)));
+                Math.min(config.readMemoryBytes(), Runtime.getRuntime().maxMemory() / 8),
+                System::nanoTime));
   }
 
   /** Lets downloads use a cache, which must stay open until this store is closed. */
