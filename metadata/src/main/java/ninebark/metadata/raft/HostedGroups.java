@@ -13,14 +13,14 @@ import org.apache.ratis.statemachine.StateMachine;
  * They share its port and its connections. Threads: safe.
  */
 final class HostedGroups implements StateMachine.Registry {
-  private record Group(HardState hardState, RatisStateMachine stateMachine) {}
+  private record Group(HardState hardState, RatisStateMachine stateMachine, Votes votes) {}
 
   private final Map<RaftGroupId, Group> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> serving = ConcurrentHashMap.newKeySet();
 
   /** Adds a group before Ratis creates its replica. */
   void add(RaftGroupId id, HardState hardState, RatisStateMachine stateMachine) {
-    groups.put(id, new Group(hardState, stateMachine));
+    groups.put(id, new Group(hardState, stateMachine, new Votes()));
   }
 
   /** Lets the requests of other replicas reach a group that has started. */
@@ -62,11 +62,20 @@ final class HostedGroups implements StateMachine.Registry {
    *     move. Ratis logs its own refusals with stack traces, but not this exception
    */
   HardState hardState(RaftRpcRequestProto request) throws ServerNotReadyException {
+    return served(request).hardState;
+  }
+
+  /** Returns the votes that a request concerns, or fails like {@link #hardState}. */
+  Votes votes(RaftRpcRequestProto request) throws ServerNotReadyException {
+    return served(request).votes;
+  }
+
+  private Group served(RaftRpcRequestProto request) throws ServerNotReadyException {
     var id = RaftGroupId.valueOf(request.getRaftGroupId().getId());
     var found = groups.get(id);
     if (found == null || !serving.contains(id)) {
       throw new ServerNotReadyException("Raft group " + id + ": its replica does not run here");
     }
-    return found.hardState;
+    return found;
   }
 }

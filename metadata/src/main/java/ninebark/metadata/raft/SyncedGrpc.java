@@ -28,7 +28,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with three changes. Ratis creates it from this class's name.
+ * Ratis' gRPC transport with three changes, and with {@link Votes}. Ratis creates it from this
+ * class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
  * vote for itself is saved when it becomes the leader, see {@link
@@ -138,7 +139,7 @@ public final class SyncedGrpc implements RpcType {
       if (!hardState.knowsTerm() && request.getCandidateLastEntry().getTerm() > 0) {
         throw new ServerNotReadyException(server.getId() + ": does not vote without a log");
       }
-      var reply = server.requestVote(request);
+      var reply = groups.votes(request.getServerRequest()).request(server, request);
       if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
         hardState.save();
       } else {

@@ -28,9 +28,9 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.folder.RestoredIndex;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.RaftIndex;
+import ninebark.metadata.raft.RecoveredReplica;
 import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.metadata.recovery.ContentAssembler.CompleteContent;
 import ninebark.metadata.rocks.RocksRowStore;
@@ -293,8 +293,8 @@ public record IndexRecovery(
     var rows = work.resolve("rows");
     var restored =
         mergePartitions(restore(reader, manifest, rows), inventory, reader, rows, skipped);
-    RestoredIndex.create(
-        buildFolder(), replicaMembership.replicaId(), replicaMembership.groupId(), rows, memory);
+    RecoveredReplica.create(
+        buildFolder(), replicaMembership, rows, memory, InstantSource.system().instant());
     return restored;
   }
 

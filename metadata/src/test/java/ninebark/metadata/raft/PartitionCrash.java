@@ -122,10 +122,10 @@ record PartitionCrash(
 
   /** Returns true if the index must work while only the last server is missing. */
   private boolean worksWithoutLast() {
-    // Ratis gives no vote to a candidate that joined while the voter was away or behind.
-    boolean knowsMembers =
-        change != Change.MOVE || (oneIsAway ? last == Role.OTHER : step.isEmpty());
-    return knowsMembers && lost.orElse(last) == last;
+    // An interrupted move needs a majority of both the old and the new members.
+    boolean hasMajority =
+        change != Change.MOVE || step.isEmpty() || (oneIsAway && last == Role.OTHER);
+    return hasMajority && lost.orElse(last) == last;
   }
 
   void run(Path folder, long seed) throws Exception {
