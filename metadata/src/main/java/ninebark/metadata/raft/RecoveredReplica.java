@@ -13,7 +13,8 @@ public final class RecoveredReplica {
 
   /**
    * Creates its folder like {@link RestoredIndex#create}. A group keeps its id, so a lost replica
-   * that returns can ask for votes. It gets none, because the new log has later terms.
+   * that returns can ask for votes. It gets none from the new replicas, because their log has later
+   * terms.
    *
    * @param now in milliseconds, the first term of a group: elections are much slower than that
    */

@@ -9,7 +9,8 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Lets one replica vote also for a candidate that joined while it was offline, as Raft requires
- * (Ongaro's dissertation, 4.1). Ratis 3.3.0 refuses that, so a majority may never elect a leader.
+ * (Ongaro's dissertation, 4.1). Ratis 3.3.0 refuses that, so a majority may never elect a leader. A
+ * voter that is missing from its own configuration still refuses.
  *
  * <p>Ratis gets such a request in the voter's own name, and compares the logs as usual. Each term
  * still has one vote: the request must begin a new term, and Ratis refuses other names afterwards.
@@ -27,7 +28,7 @@ final class Votes {
     boolean isKnown =
         voter.getRaftConf().getCurrentPeers().stream()
             .anyMatch(peer -> peer.getId().equals(candidate));
-    // A leader knows all members, and tells a removed one to stop.
+    // A leader knows all members, and its reply stops a removed one.
     return isKnown || voter.getInfo().isLeader()
         ? server.requestVote(request)
         : requestForUnknown(server, voter, request);

@@ -23,7 +23,7 @@ final class RemoteFetch {
   /** Bytes that were read ahead for a slow client give way to others after this time. */
   private static final Duration WINDOW_TIME = Duration.ofSeconds(10);
 
-  /** Bytes that were not read for so long are evicted although there is room. */
+  /** The next read-ahead evicts bytes that were idle for so long, although there is room. */
   private static final Duration IDLE_TIME = Duration.ofMinutes(1);
 
   private final long maxBytes;
