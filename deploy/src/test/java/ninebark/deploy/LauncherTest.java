@@ -12,8 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The launcher of the packages, with a script in place of Java. */
+/** The launchers of the packages and of a source tree, with scripts in place of what they run. */
 @Tag("gate")
 class LauncherTest {
   /** The launcher stops the recorded start when it reads the line. */
@@ -31,6 +33,23 @@ class LauncherTest {
       done
       echo "started as user '${NINEBARK_ACCESS_KEY:-}' with $*"
       [ ! -e wait ] || exec sleep 60
+      """;
+
+  /** Runs a command on a terminal and answers yes. Scripts replace apt, Maven and the store. */
+  private static final String WITHOUT_MAVEN =
+      """
+      mkdir -p bin .ci deploy/package deploy/target
+      ln -s $(command -v bash dirname readlink sed mv touch) bin
+      fake() { printf '#!/bin/sh\\n%s\\n' "$2" >"$1" && chmod +x "$1"; }
+      fake bin/id 'echo 1000'
+      fake bin/sudo '"$@"'
+      fake bin/apt-cache 'echo available'
+      fake bin/apt-get 'mv mvn bin'
+      fake mvn 'echo Maven ran'
+      fake .ci/test mvn
+      fake deploy/package/build true
+      fake deploy/package/ninebark true
+      echo y | SHELL=/bin/sh script --quiet --return --command "PATH=bin ./ninebark $1" /dev/null
       """;
 
   private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -98,6 +117,23 @@ class LauncherTest {
       assertThat(help.waitFor()).isZero();
     }
     assertThat(folder.resolve("deploy/target")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"server", "build", "package", "test"})
+  void a_source_tree_offers_to_install_maven_on_a_terminal(String command) throws Exception {
+    Files.copy(Path.of("../ninebark"), folder.resolve("ninebark"));
+    var terminal =
+        new ProcessBuilder("bash", "-ec", WITHOUT_MAVEN, "-", command)
+            .directory(folder.toFile())
+            .redirectErrorStream(true);
+    terminal.environment().remove("CI");
+    terminal.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    var launcher = terminal.start();
+
+    assertThat(new String(launcher.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains("maven'? [Y/n]", "Maven ran");
+    assertThat(launcher.waitFor()).isZero();
   }
 
   private Process launch(String command) throws IOException {
