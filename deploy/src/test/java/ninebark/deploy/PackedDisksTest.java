@@ -44,6 +44,8 @@ class PackedDisksTest {
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));
       objects.put(s3, 100, 20 << 10);
+      // The first snapshot of the index also writes to the disks, a few seconds after the start.
+      Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
       double before = store.pages().metric("ninebark_disk_written_bytes_total");
 
       store.reencode("STANDARD");
