@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
@@ -121,6 +122,14 @@ class FaultsIT {
     int reads = load.reads();
     Await.await(TIMEOUT, () -> load.hasWrittenSince(now) && load.reads() > reads + 50);
     System.out.println(when + ": " + load);
+  }
+
+  /** The clients of a failed test would slow down all later ones. */
+  @AfterEach
+  void stopClients() throws InterruptedException {
+    for (var load : loads) {
+      load.stop();
+    }
   }
 
   /** No later fault may restore or remove data of an earlier one. */
