@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import ninebark.metadata.raft.IndexLimits;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,9 @@ import tools.jackson.databind.json.JsonMapper;
  * cost is the server's CPU time, which is more reliable than rates on a shared machine. Then all
  * objects are deleted, and the index must shrink. {@code -Dninebark.keys=10000000} sets the number
  * of objects.
+ *
+ * <p>Both stores are under load at the same time: on a shared machine, the CPU time of the same
+ * work can nearly double within a minute.
  */
 @Tag("soak")
 class ManyKeysIT {
@@ -33,35 +37,73 @@ class ManyKeysIT {
   private static final int MANY = Integer.getInteger("ninebark.keys", 1_000_000);
   private static final double MOST_GROWTH = 1.2;
   private static final int DELETERS = 4;
+  private static final List<String> LOADS = List.of("put", "get", "stat");
 
-  /** Maximum size of the index after the deletion, relative to before. */
-  private static final double MOST_LEFT = 0.2;
+  /** These rounds mostly measure the JVM's compilers, whose time counts too. */
+  private static final int WARM_UP_ROUNDS = 5;
+
+  private static final int ROUNDS = 7;
+
+  /** Maximum size of the tables after the deletion, relative to before. */
+  private static final double MOST_LEFT = 0.05;
+
+  /** The log keeps its last hundred entries. Those of this deletion span two or three segments. */
+  private static final long MOST_LOG_BYTES = 3L * IndexLimits.DEFAULT.logSegmentBytes();
+
+  /** Fewer deleted bodies than this start no compaction. The loads write many more, of 4 KiB. */
+  private static final long MOST_BLOB_BYTES = 10_000 * 4096;
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /** The servers' CPU time per request in one round. */
+  private record Costs(double fewMicros, double manyMicros) {
+    double growth() {
+      return manyMicros / fewMicros;
+    }
+  }
+
+  private record IndexSize(long tableBytes, long blobBytes, long logBytes) {
+    static IndexSize of(Path data) throws IOException {
+      var index = data.resolve("index");
+      return new IndexSize(bytes(index, "*.sst"), bytes(index, "*.blob"), bytes(index, "log_*"));
+    }
+
+    boolean hasShrunkFrom(IndexSize full) {
+      return tableBytes < full.tableBytes * MOST_LEFT
+          && blobBytes < MOST_BLOB_BYTES
+          && logBytes <= MOST_LOG_BYTES;
+    }
+  }
 
   @TempDir Path folder;
 
   @Test
   void the_cost_of_a_request_does_not_grow_with_the_number_of_objects() throws Exception {
-    var data = folder.resolve("data");
+    var few = fill(folder.resolve("few"), FEW);
+    var many = fill(folder.resolve("many"), MANY);
+    var costs = measureRounds(few, many);
+    emptied(many);
+    for (var load : LOADS) {
+      var growths = costs.get(load).stream().map(Costs::growth).sorted().toList();
+      assertThat(growths.get(ROUNDS / 2))
+          .describedAs("%s: the median of %s", load, growths)
+          .isLessThan(MOST_GROWTH);
+    }
+  }
+
+  private static Path fill(Path data, int count) throws Exception {
     try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED);
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("many"));
       assertThat(store.stop()).isZero();
     }
-    var few = costs(data, FEW);
-    var many = costs(data, MANY);
-    System.out.printf(
-        "CPU time per request, us: %s of %d objects, %s of %d%n", few, FEW, many, MANY);
-    emptied(data);
-    many.forEach(
-        (load, micros) ->
-            assertThat(micros).describedAs(load).isLessThan(MOST_GROWTH * few.get(load)));
+    ManyKeys.fill(data.resolve("index"), "many", count / ManyKeys.FOLDER_KEYS);
+    return data;
   }
 
   /** Deletes all objects, and waits until the index has shrunk. */
   private static void emptied(Path data) throws Exception {
-    long full = bytes(data.resolve("index"));
+    var full = IndexSize.of(data);
     try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED);
         var s3 = store.client();
         var deleting = Executors.newFixedThreadPool(DELETERS)) {
@@ -75,14 +117,13 @@ class ManyKeysIT {
         folder.get();
       }
       double deleted = (System.nanoTime() - began) / 1e9;
-      Await.await(TIMEOUT, () -> bytes(data.resolve("index")) < full * MOST_LEFT);
-      System.out.printf(
-          "%d objects deleted in %.0f s; index reduced from %d to %d MiB after %.0f s%n",
-          MANY,
-          deleted,
-          full >> 20,
-          bytes(data.resolve("index")) >> 20,
-          (System.nanoTime() - began) / 1e9);
+      try {
+        Await.await(TIMEOUT, () -> IndexSize.of(data).hasShrunkFrom(full));
+      } finally {
+        System.out.printf(
+            "%d objects deleted in %.0f s; %s before, %s after %.0f s%n",
+            MANY, deleted, full, IndexSize.of(data), (System.nanoTime() - began) / 1e9);
+      }
       assertThat(store.stop()).isZero();
     }
   }
@@ -96,44 +137,69 @@ class ManyKeysIT {
     assertThat(answer.errors()).isEmpty();
   }
 
-  private static long bytes(Path folder) throws IOException {
+  private static long bytes(Path folder, String glob) throws IOException {
+    var names = folder.getFileSystem().getPathMatcher("glob:" + glob);
     long sum = 0;
-    try (var files = Files.walk(folder)) {
+    // Files.walk would fail at a file that the index deletes at the same time.
+    try (var files = Files.list(folder)) {
       for (var file : files.toList()) {
-        // The index deletes files at the same time.
-        sum += Files.isRegularFile(file) ? file.toFile().length() : 0;
+        if (Files.isDirectory(file)) {
+          sum += bytes(file, glob);
+        } else if (names.matches(file.getFileName())) {
+          sum += file.toFile().length();
+        }
       }
     }
     return sum;
   }
 
-  /** Measures the server's CPU time per request of each load, in microseconds. */
-  private Map<String, Double> costs(Path data, int count) throws Exception {
-    ManyKeys.fill(data.resolve("index"), "many", count / ManyKeys.FOLDER_KEYS);
-    var micros = new LinkedHashMap<String, Double>();
-    try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED)) {
-      for (var load : List.of("put", "get", "stat")) {
-        micros.put(load, cost(store, load));
+  /** Returns the costs of each load in the rounds after the warm-up. */
+  private Map<String, List<Costs>> measureRounds(Path fewData, Path manyData) throws Exception {
+    var rounds = new LinkedHashMap<String, List<Costs>>();
+    try (var few = StoreProcess.start(fewData, StoreProcess.Options.LAUNCHED);
+        var many = StoreProcess.start(manyData, StoreProcess.Options.LAUNCHED)) {
+      for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
+        for (var load : LOADS) {
+          var costs = measure(few, many, load);
+          if (round >= 0) {
+            rounds.computeIfAbsent(load, _ -> new ArrayList<>()).add(costs);
+            System.out.printf(
+                "CPU time per %s: %.0f us with %d objects, %.0f us with %d, ratio %.2f%n",
+                load, costs.fewMicros(), FEW, costs.manyMicros(), MANY, costs.growth());
+          }
+        }
       }
-      assertThat(store.stop()).isZero();
+      assertThat(few.stop()).isZero();
+      assertThat(many.stop()).isZero();
     }
-    return micros;
+    return rounds;
+  }
+
+  private Costs measure(StoreProcess few, StoreProcess many, String load) throws Exception {
+    try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
+      var fewMicros = clients.submit(() -> cost(few, load));
+      var manyMicros = clients.submit(() -> cost(many, load));
+      return new Costs(fewMicros.get(), manyMicros.get());
+    }
   }
 
   private double cost(StoreProcess store, String load) throws Exception {
-    var report = folder.resolve(load + ".json");
+    var report = folder.resolve(store.pid() + ".json");
+    var log = folder.resolve(store.pid() + ".log");
     var command = new ArrayList<>(StoreProcess.java());
+    // The client lives for seconds, so C2 would only take CPU time from the servers.
+    command.add(1, "-XX:TieredStopAtLevel=1");
     command.addAll(
         List.of("bench", "s3", load, "--endpoint", store.endpoint().toString(), "--size", "4KiB"));
-    command.addAll(List.of("--concurrency", "64", "--warmup", "20s", "--duration", "10s"));
+    command.addAll(List.of("--concurrency", "64", "--warmup", "2s", "--duration", "5s"));
     command.addAll(
         List.of("--server-pid", Long.toString(store.pid()), "--json", report.toString()));
-    var builder = new ProcessBuilder(command).redirectError(folder.resolve("bench.log").toFile());
+    var builder = new ProcessBuilder(command).redirectError(log.toFile());
     builder.environment().put("AWS_ACCESS_KEY_ID", StoreProcess.ACCESS_KEY);
     builder.environment().put("AWS_SECRET_ACCESS_KEY", StoreProcess.SECRET_KEY);
     var process = builder.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).isZero();
+    assertThat(process.exitValue()).describedAs(Files.readString(log)).isZero();
     var run = JsonMapper.builder().build().readTree(report.toFile()).get("runs").get(0);
     return 1e6
         * run.get("serverCpuSeconds").get(Long.toString(store.pid())).asDouble()
