@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,12 +56,7 @@ class DiskFullTest {
         var key = "k" + i;
         s3.deleteObject(r -> r.bucket("full").key(key));
       }
-      var deadline = Instant.now().plus(Duration.ofSeconds(60));
-      while (put(s3, 1000) != 0) {
-        assertThat(Instant.now())
-            .describedAs("writes succeed after garbage collection")
-            .isBefore(deadline);
-      }
+      assertThat(put(s3, 1000)).describedAs("status of the first write after the deletes").isZero();
       assertThat(read(s3, 1000)).isEqualTo(Bodies.of(1000, BYTES));
     }
   }

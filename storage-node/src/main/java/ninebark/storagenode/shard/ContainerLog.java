@@ -855,6 +855,8 @@ final class ContainerLog {
     }
     files.syncFolder(ContainerFormat.FOLDER);
     forget(numbers);
+    // Pack compaction also writes to full disks, and would take the space before waiting uploads.
+    checkSpace();
   }
 
   private void forget(List<Integer> numbers) throws IOException {

@@ -216,8 +216,9 @@ class ShardStoreTest {
     while (disk.store.maintain()) {
       Thread.onSpinWait();
     }
-    disk.store.maintain();
-    assertThat(disk.store.state()).isEqualTo(DiskState.UP);
+    assertThat(disk.store.state())
+        .describedAs("the state after the round that freed the space")
+        .isEqualTo(DiskState.UP);
     disk.put(5000, 5000);
     disk.store.close();
   }
