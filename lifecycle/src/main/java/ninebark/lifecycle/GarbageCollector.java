@@ -86,6 +86,9 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
     /** Returns the garbage that may be erased now. */
     Unused unused() throws IOException;
+
+    /** Notes that garbage was erased, early or after its grace time. */
+    default void noteErasure() {}
   }
 
   /**
@@ -294,6 +297,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     List<Extent> extents = rows.stream().flatMap(row -> row.extents().stream()).toList();
     stripes.erase(extents);
     partition.submit(new Command.RemoveGarbage(rows.stream().map(Garbage::id).toList()));
+    early.noteErasure();
     int count =
         extents.size()
             + eraseUnknown(rows.stream().flatMap(row -> row.sharedPacks().stream()).toList());

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,7 +69,10 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   /** The same on full disks, which keep space for compaction. */
   private static final int LEAST_ROOM_PACKS = 64;
 
-  /** A search without result is followed by a pause of this many times its duration. */
+  /**
+   * A search without result is followed by a pause of this many times its duration, unless garbage
+   * is erased meanwhile.
+   */
   private static final int REST_FACTOR = 10;
 
   private final Index index;
@@ -86,6 +90,12 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
 
   private volatile boolean isFreeingSpace;
   private volatile Deadline stalled = Deadline.after(STALL_TIME);
+
+  /** Expires when a search has seen the last erasure, or has stalled. */
+  private final AtomicReference<Deadline> searchDue =
+      new AtomicReference<>(Deadline.after(STALL_TIME));
+
+  private Deadline resting = Deadline.after(Duration.ZERO);
 
   /** True if the last walk had no room for all packs. */
   private boolean hasMore;
@@ -133,15 +143,29 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     return isFreeingSpace && !stalled.left().isZero();
   }
 
-  private Duration runIfDue() throws IOException {
+  /** Notes that garbage was erased. Only from then on do its members count as deleted. */
+  public void noteErasure() {
+    searchDue.set(Deadline.after(STALL_TIME));
+  }
+
+  /** Returns true until a search has covered the last erasure, or the first search has ended. */
+  public boolean isSearchDue() {
+    return !searchDue.get().left().isZero();
+  }
+
+  /** Runs one round, and returns the delay until the next. */
+  Duration runIfDue() throws IOException {
     if (!isBackgroundLeader.getAsBoolean() || !(isRequested.get() || hasMore || isNearlyFull())) {
       isFreeingSpace = false;
+      resting = Deadline.after(Duration.ZERO);
       return POLL_INTERVAL;
     }
-    if (index.query(new Query.CountUntrimmedPartitions()) > 0) {
+    if (!(resting.left().isZero() || isSearchDue())
+        || index.query(new Query.CountUntrimmedPartitions()) > 0) {
       return POLL_INTERVAL;
     }
     long began = System.nanoTime();
+    resting = Deadline.after(Duration.ZERO);
     boolean mergesSmall = isRequested.getAndSet(false);
     try {
       if (compact(mergesSmall)) {
@@ -152,7 +176,8 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
       LOG.debug("pack compaction waits", waiting);
       return POLL_INTERVAL.plusNanos(System.nanoTime() - began);
     }
-    return POLL_INTERVAL.plusNanos(REST_FACTOR * (System.nanoTime() - began));
+    resting = Deadline.after(Duration.ofNanos(REST_FACTOR * (System.nanoTime() - began)));
+    return POLL_INTERVAL;
   }
 
   private boolean isNearlyFull() {
@@ -163,6 +188,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
    * Rewrites the packs that are worth it; returns true if that was done for their deleted bytes.
    */
   private boolean compact(boolean mergesSmall) throws IOException {
+    var due = searchDue.get();
     boolean isUrgent = isNearlyFull();
     var places = places();
     double urgentLimit = measure(places);
@@ -201,6 +227,8 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
           }
         });
     isFreeingSpace = !sparse.isEmpty() || !emptied.isEmpty();
+    // An erasure during the search needs another one.
+    searchDue.compareAndSet(due, Deadline.after(Duration.ZERO));
     rewrite.run(() -> isBackgroundLeader.getAsBoolean() && (isUrgent || !isNearlyFull()));
     return emptied.size() > emptiedCount;
   }

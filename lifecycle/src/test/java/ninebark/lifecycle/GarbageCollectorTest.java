@@ -75,6 +75,7 @@ class GarbageCollectorTest {
       };
   private final StripeSet disk = new StripeSet();
   private Instant unusedBefore = Instant.EPOCH;
+  private final List<Long> garbageRowsAtErasures = new ArrayList<>();
   private final List<Long> gcWatermarks = new ArrayList<>();
   private final GarbageCollector garbageCollector =
       new GarbageCollector(
@@ -92,6 +93,11 @@ class GarbageCollectorTest {
                   unusedBefore.toEpochMilli(),
                   garbage ->
                       garbage.extents().stream().anyMatch(one -> one.stripe().serial() == 3));
+            }
+
+            @Override
+            public void noteErasure() {
+              garbageRowsAtErasures.add(index.query(new Query.CountGarbage()).objects());
             }
           },
           clock,
@@ -122,6 +128,9 @@ class GarbageCollectorTest {
     assertThat(garbageCollector.eraseGarbage()).isEqualTo(1);
     assertThat(disk.stripesHeld()).isEmpty();
     assertThat(garbageCollector.eraseGarbage()).isZero();
+    assertThat(garbageRowsAtErasures)
+        .describedAs("the erasure is noted once, after its row is removed")
+        .containsExactly(0L);
   }
 
   /** A listing from the start steps over all rows that were just deleted. */

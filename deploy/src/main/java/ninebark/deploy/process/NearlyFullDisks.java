@@ -7,12 +7,12 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.gateway.record.RunningReads;
 import ninebark.lifecycle.GarbageCollector;
+import ninebark.lifecycle.PackCompactor;
 import ninebark.metadata.Content;
 import ninebark.metadata.Garbage;
 import ninebark.metadata.Index;
@@ -43,14 +43,14 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
 
   private static final long MAX_MIN_GARBAGE_BYTES = 1L << 30;
 
-  /** The time in which compaction notices what garbage collection has left to it. */
+  /** Covers the moments in which deleted data passes from one worker to the next. */
   private static final Duration HAND_OVER = Duration.ofSeconds(3);
 
   private final Supplier<Collection<DiskStatus>> disks;
   private final Index index;
   private final IndexSnapshots snapshots;
   private final Supplier<RunningReads> reads;
-  private final BooleanSupplier isCompactingPacks;
+  private final PackCompactor compactor;
   private volatile Deadline reclaimingUntil = Deadline.after(Duration.ZERO);
 
   /** Contents of the last snapshots, newest first. */
@@ -61,8 +61,8 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
       Index index,
       IndexSnapshots snapshots,
       Supplier<RunningReads> reads,
-      BooleanSupplier isCompactingPacks) {
-    this.isCompactingPacks = isCompactingPacks;
+      PackCompactor compactor) {
+    this.compactor = compactor;
     this.disks = disks;
     this.index = index;
     this.snapshots = snapshots;
@@ -99,18 +99,26 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
         usable.map(IndexSnapshots.Coverage::clockMillis).orElse(0L), isRead());
   }
 
+  @Override
+  public void noteErasure() {
+    compactor.noteErasure();
+  }
+
   /** An emptied pack frees more than the few bytes that its garbage row counts. */
   private boolean isWorthErasing() throws IOException {
-    return isCompactingPacks.getAsBoolean()
+    return compactor.isFreeingSpace()
         || index.query(new Query.CountGarbage()).bytes() >= minGarbageBytes();
   }
 
   /** Returns true if deleted data is about to become free space. Any thread. */
   boolean isReclaiming() {
     try {
-      return !reclaimingUntil.left().isZero()
+      if (compactor.isSearchDue()
           || disks.get().stream().anyMatch(DiskStatus::isAboutToHaveSpace)
-          || isWorthErasing();
+          || isWorthErasing()) {
+        reclaimingUntil = Deadline.after(HAND_OVER);
+      }
+      return !reclaimingUntil.left().isZero();
     } catch (IOException _) {
       // Nothing is freed without the index.
       return false;

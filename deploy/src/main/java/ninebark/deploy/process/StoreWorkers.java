@@ -103,11 +103,7 @@ final class StoreWorkers {
             .map(
                 present ->
                     new NearlyFullDisks(
-                        this::diskStates,
-                        data.index,
-                        present,
-                        runningReads,
-                        compactor::isFreeingSpace));
+                        this::diskStates, data.index, present, runningReads, compactor));
     nearlyFull.ifPresent(disks -> stripes.waitForSpaceWhile(disks::isReclaiming));
     garbageCollector =
         resources.add(
