@@ -87,8 +87,12 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     /** Returns the garbage that may be erased now. */
     Unused unused() throws IOException;
 
-    /** Notes that garbage was erased, early or after its grace time. */
-    default void noteErasure() {}
+    /**
+     * Notes that garbage was erased, early or after its grace time.
+     *
+     * @param bytes by how much the garbage queue shrank, including members of packs
+     */
+    default void noteErasure(long bytes) {}
   }
 
   /**
@@ -296,8 +300,10 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   private long erase(Index partition, List<Garbage> rows) throws IOException {
     List<Extent> extents = rows.stream().flatMap(row -> row.extents().stream()).toList();
     stripes.erase(extents);
+    // The rows do not list the members of packs that stay, but the queue counts them.
+    long queuedBytes = partition.query(new Query.CountGarbage()).bytes();
     partition.submit(new Command.RemoveGarbage(rows.stream().map(Garbage::id).toList()));
-    early.noteErasure();
+    early.noteErasure(Math.max(0, queuedBytes - partition.query(new Query.CountGarbage()).bytes()));
     int count =
         extents.size()
             + eraseUnknown(rows.stream().flatMap(row -> row.sharedPacks().stream()).toList());

@@ -69,10 +69,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   /** The same on full disks, which keep space for compaction. */
   private static final int LEAST_ROOM_PACKS = 64;
 
-  /**
-   * A search without result is followed by a pause of this many times its duration, unless garbage
-   * is erased meanwhile.
-   */
+  /** A search without result is followed by a pause of this many times its duration. */
   private static final int REST_FACTOR = 10;
 
   private final Index index;
@@ -91,7 +88,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   private volatile boolean isFreeingSpace;
   private volatile Deadline stalled = Deadline.after(STALL_TIME);
 
-  /** Expires when a search has seen the last erasure, or has stalled. */
+  /** Expires when the requested search has ended, or has stalled. */
   private final AtomicReference<Deadline> searchDue =
       new AtomicReference<>(Deadline.after(STALL_TIME));
 
@@ -143,12 +140,12 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     return isFreeingSpace && !stalled.left().isZero();
   }
 
-  /** Notes that garbage was erased. Only from then on do its members count as deleted. */
-  public void noteErasure() {
+  /** Ends the pause between two searches of nearly full disks, because members were deleted. */
+  public void requestSearch() {
     searchDue.set(Deadline.after(STALL_TIME));
   }
 
-  /** Returns true until a search has covered the last erasure, or the first search has ended. */
+  /** Returns true from the start or a request until a search that began later has ended. */
   public boolean isSearchDue() {
     return !searchDue.get().left().isZero();
   }
@@ -227,7 +224,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
           }
         });
     isFreeingSpace = !sparse.isEmpty() || !emptied.isEmpty();
-    // An erasure during the search needs another one.
+    // A request during the search needs another one.
     searchDue.compareAndSet(due, Deadline.after(Duration.ZERO));
     rewrite.run(() -> isBackgroundLeader.getAsBoolean() && (isUrgent || !isNearlyFull()));
     return emptied.size() > emptiedCount;

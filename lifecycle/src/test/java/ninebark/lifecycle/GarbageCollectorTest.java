@@ -75,7 +75,7 @@ class GarbageCollectorTest {
       };
   private final StripeSet disk = new StripeSet();
   private Instant unusedBefore = Instant.EPOCH;
-  private final List<Long> garbageRowsAtErasures = new ArrayList<>();
+  private final List<Long> erasedBytes = new ArrayList<>();
   private final List<Long> gcWatermarks = new ArrayList<>();
   private final GarbageCollector garbageCollector =
       new GarbageCollector(
@@ -96,8 +96,8 @@ class GarbageCollectorTest {
             }
 
             @Override
-            public void noteErasure() {
-              garbageRowsAtErasures.add(index.query(new Query.CountGarbage()).objects());
+            public void noteErasure(long bytes) {
+              erasedBytes.add(bytes);
             }
           },
           clock,
@@ -128,9 +128,7 @@ class GarbageCollectorTest {
     assertThat(garbageCollector.eraseGarbage()).isEqualTo(1);
     assertThat(disk.stripesHeld()).isEmpty();
     assertThat(garbageCollector.eraseGarbage()).isZero();
-    assertThat(garbageRowsAtErasures)
-        .describedAs("the erasure is noted once, after its row is removed")
-        .containsExactly(0L);
+    assertThat(erasedBytes).containsExactly(100L);
   }
 
   /** A listing from the start steps over all rows that were just deleted. */

@@ -91,10 +91,11 @@ class PackCompactorTest {
   }
 
   @Test
-  void an_erasure_ends_the_pause_after_a_search_without_result() throws IOException {
+  void a_request_ends_the_pause_after_a_search_without_result() throws IOException {
     var _ = compactor.runIfDue();
 
     deleteAndErase();
+    compactor.requestSearch();
 
     assertThat(compactor.isSearchDue()).isTrue();
     var _ = compactor.runIfDue();
@@ -103,8 +104,8 @@ class PackCompactorTest {
   }
 
   @Test
-  void an_erasure_during_a_search_needs_another_search() throws IOException {
-    afterListing = compactor::noteErasure;
+  void a_request_during_a_search_needs_another_search() throws IOException {
+    afterListing = compactor::requestSearch;
 
     var _ = compactor.runIfDue();
 
@@ -131,6 +132,5 @@ class PackCompactorTest {
     index.submit(new Command.DeleteObject(bucket, new ObjectKey("deleted"), Precondition.NONE));
     var garbage = index.query(new Query.ListGarbage(Optional.empty(), Long.MAX_VALUE, 10));
     index.submit(new Command.RemoveGarbage(garbage.stream().map(Garbage::id).toList()));
-    compactor.noteErasure();
   }
 }

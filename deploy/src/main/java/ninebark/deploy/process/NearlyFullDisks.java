@@ -38,7 +38,7 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
   /** Snapshots that running requests may still wait for. */
   private static final int MAX_COVERAGES = 100;
 
-  /** A snapshot is requested for so much deleted data, as a part of all space. */
+  /** Uploads wait for so much deleted data, as a part of all space. */
   private static final int MIN_GARBAGE_DIVISOR = 100;
 
   private static final long MAX_MIN_GARBAGE_BYTES = 1L << 30;
@@ -52,6 +52,9 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
   private final Supplier<RunningReads> reads;
   private final PackCompactor compactor;
   private volatile Deadline reclaimingUntil = Deadline.after(Duration.ZERO);
+
+  /** Garbage that was erased since a search of the packs was last requested. */
+  private long erasedBytes;
 
   /** Contents of the last snapshots, newest first. */
   private final Deque<IndexSnapshots.Coverage> coverages = new ArrayDeque<>();
@@ -100,8 +103,13 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
   }
 
   @Override
-  public void noteErasure() {
-    compactor.noteErasure();
+  public void noteErasure(long bytes) {
+    // Uploads wait for the search, so a trickle of deletions must not keep it due.
+    erasedBytes += bytes;
+    if (erasedBytes >= minGarbageBytes()) {
+      erasedBytes = 0;
+      compactor.requestSearch();
+    }
   }
 
   /** An emptied pack frees more than the few bytes that its garbage row counts. */
