@@ -224,7 +224,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
           }
         });
     isFreeingSpace = !sparse.isEmpty() || !emptied.isEmpty();
-    // A request during the search needs another one.
+    // A request that arrived during this search stays due.
     searchDue.compareAndSet(due, Deadline.after(Duration.ZERO));
     rewrite.run(() -> isBackgroundLeader.getAsBoolean() && (isUrgent || !isNearlyFull()));
     return emptied.size() > emptiedCount;

@@ -38,7 +38,7 @@ final class NearlyFullDisks implements GarbageCollector.EarlyErasure {
   /** Snapshots that running requests may still wait for. */
   private static final int MAX_COVERAGES = 100;
 
-  /** Uploads wait for so much deleted data, as a part of all space. */
+  /** The least deleted data that is worth a snapshot or a search, as a part of all space. */
   private static final int MIN_GARBAGE_DIVISOR = 100;
 
   private static final long MAX_MIN_GARBAGE_BYTES = 1L << 30;
