@@ -225,6 +225,13 @@ final class BrowserPage implements AutoCloseable {
             Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
   }
 
+  /** Writes the visible part of the page, without scroll bars, to a PNG file. */
+  void screenshot(Path file) throws Exception {
+    run("document.documentElement.style.scrollbarWidth = 'none';");
+    var picture = send("Page.captureScreenshot", Map.of());
+    Files.write(file, picture.get("data").binaryValue());
+  }
+
   /** Presses and releases Tab, Enter or ArrowRight. */
   void key(String name) throws Exception {
     int code = Map.of("Tab", 9, "Enter", 13, "ArrowRight", 39).get(name);
