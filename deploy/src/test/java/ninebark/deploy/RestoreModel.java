@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import ninebark.lifecycle.archive.RestorePointId;
 
 /**
  * The states that a store went through, and the rules for the result of a restore. Pure.
@@ -27,7 +28,8 @@ import java.util.regex.Pattern;
 final class RestoreModel {
   /** A line of a question, with the time of a restore point and the length of its own chain. */
   static final Pattern CANDIDATE =
-      Pattern.compile("(\\S+Z) +of store (?:.* in a chain with (\\d+) restore point)?");
+      Pattern.compile(
+          "(\\S+Z/\\p{XDigit}+) +of store (?:.* in a chain with (\\d+) restore point)?");
 
   static final String NEEDLESS_FAILURE = "it failed, although nothing was damaged or withheld";
 
@@ -132,17 +134,19 @@ final class RestoreModel {
   }
 
   /** Returns the newest restore point of the real store among those that a command offers. */
-  Instant choose(String output) {
+  RestorePointId choose(String output) {
     var own = byManifest.keySet();
     return CANDIDATE
         .matcher(output)
         .results()
-        .map(found -> Instant.parse(found.group(1)))
-        .filter(time -> own.stream().anyMatch(name -> name.contains(millis(time))))
+        .map(found -> RestorePointId.parse(found.group(1)))
+        .filter(id -> own.stream().anyMatch(name -> name.contains(millis(id.time()))))
         .max(
-            Comparator.<Instant, Boolean>comparing(
-                    time -> ofUnknownWriter.stream().noneMatch(name -> name.contains(millis(time))))
-                .thenComparing(Comparator.naturalOrder()))
+            Comparator.<RestorePointId, Boolean>comparing(
+                    id ->
+                        ofUnknownWriter.stream()
+                            .noneMatch(name -> name.contains(millis(id.time()))))
+                .thenComparing(RestorePointId::time))
         .orElseThrow(() -> new AssertionError("no point of the real store is offered: " + output));
   }
 

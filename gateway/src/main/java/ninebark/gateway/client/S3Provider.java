@@ -78,6 +78,9 @@ public final class S3Provider implements Provider {
   private static final Set<String> NO_LOCK =
       Set.of("NoSuchObjectLockConfiguration", "ObjectLockConfigurationNotFoundError");
 
+  private static final Pattern EXTREME_YEAR = Pattern.compile("(?:[+-]|[0-9]{5}).*");
+  private static final Instant FIRST_EXTREME_DATE = Instant.parse("+10000-01-01T00:00:00Z");
+
   /** Cheap classes charge smaller objects as if they had this size. */
   private static final int MIN_CHARGED_BYTES = 128 << 10;
 
@@ -661,11 +664,33 @@ public final class S3Provider implements Provider {
     try {
       var _ = call(() -> client.send("PUT", target, Headers.EMPTY, document));
     } catch (RequestRefusedException refused) {
-      if (call(() -> Instant.parse(client.document(target).required("RetainUntilDate")))
-          .isBefore(until.truncatedTo(ChronoUnit.SECONDS))) {
+      if (!hasLock(object, until, refused)) {
         throw refused;
       }
     }
+  }
+
+  /** Returns true if a version whose lock was refused has a sufficient lock already. */
+  private boolean hasLock(Listed object, Instant until, IOException refusal) {
+    try {
+      return lockedUntil(object.name(), object.version())
+          .filter(end -> !end.isBefore(until.truncatedTo(ChronoUnit.SECONDS)))
+          .isPresent();
+    } catch (IOException unknown) {
+      refusal.addSuppressed(unknown);
+      return false;
+    }
+  }
+
+  /**
+   * Parses the end of a lock. A year that does not have four digits counts as no lock, because S3
+   * has no such dates, and a provider that cannot parse its own record does not enforce it.
+   */
+  private static Optional<Instant> endOfLock(String date) {
+    return Optional.of(date)
+        .filter(EXTREME_YEAR.asMatchPredicate().negate())
+        .map(Instant::parse)
+        .filter(FIRST_EXTREME_DATE::isAfter);
   }
 
   @Override
@@ -679,7 +704,7 @@ public final class S3Provider implements Provider {
                 .optional("Mode")
                 .filter("COMPLIANCE"::equals)
                 .flatMap(_ -> retention.optional("RetainUntilDate"))
-                .map(Instant::parse);
+                .flatMap(S3Provider::endOfLock);
           });
     } catch (RequestRefusedException refused) {
       if (NO_LOCK.contains(refused.code())) {

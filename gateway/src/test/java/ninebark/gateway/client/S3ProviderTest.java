@@ -78,6 +78,36 @@ class S3ProviderTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "10000-01-01T00:00:00Z",
+        "+10000-01-01T00:00:00Z",
+        "9999-12-31T23:59:59-12:00",
+        "+99999999999-01-01T00:00:00Z",
+        "-0001-01-01T00:00:00Z"
+      })
+  void a_date_that_a_provider_cannot_store_is_no_lock(String date) throws IOException {
+    try (var provider = responding(200, retention(date))) {
+      assertThat(provider.lockedUntil("name", Optional.empty())).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"soon", "2030-13-45T99:00:00Z", "2030-01-01", "2030-01-01T00:00:00+99:00"})
+  void a_malformed_date_fails_only_its_request(String date) throws IOException {
+    try (var provider = responding(200, retention(date))) {
+      assertThatThrownBy(() -> provider.lockedUntil("name", Optional.empty()))
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  private static String retention(String date) {
+    return "<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>"
+        .formatted(date);
+  }
+
   @Test
   void a_version_whose_header_has_a_control_character_is_refused_so_that_others_are_tried()
       throws IOException {

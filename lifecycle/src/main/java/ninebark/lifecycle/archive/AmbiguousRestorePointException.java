@@ -1,7 +1,6 @@
 package ninebark.lifecycle.archive;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 
 /** An archive does not show which restore point is the right one, so the operator must choose. */
@@ -11,15 +10,17 @@ public final class AmbiguousRestorePointException extends IOException {
   private final transient List<Candidate> candidates;
 
   /** A restore point, with the facts that help to decide. */
-  public record Candidate(Instant time, String description) {
+  public record Candidate(RestorePointId id, String description) {
     /** Returns the line that shows the candidate. */
     public String line() {
-      return "  " + time + "  " + description;
+      return "  " + id + "  " + description;
     }
   }
 
   AmbiguousRestorePointException(String reason, List<Candidate> candidates) {
-    super(reason + ". Choose one of the restore points above with --restore-point");
+    super(
+        reason
+            + ". Choose one of the restore points above with --restore-point. If yours is not among them, 'ninebark archive restore-points' lists all");
     this.candidates = List.copyOf(candidates);
   }
 

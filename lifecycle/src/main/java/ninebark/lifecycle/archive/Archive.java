@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -41,6 +42,12 @@ public final class Archive {
 
   private static final long MAX_PACK_BYTES = PackWriter.MAX_BYTES + ArchiveFormat.TRAILER_BYTES;
 
+  /** The bytes of records that may be in the heap at once although they may be forged. */
+  private static final int MAX_UNVOUCHED_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 0, Integer.MAX_VALUE);
+
+  private static final int MAX_HELD_RECORDS = 512;
+
   private final Provider provider;
   private final DataCipher cipher;
   private final boolean isTier;
@@ -52,6 +59,11 @@ public final class Archive {
   private final SequencedMap<StripeId, Window> windows = new LinkedHashMap<>();
 
   private Optional<Damage> firstDamage = Optional.empty();
+
+  /** See {@link #limitRecordsOf}. */
+  private OptionalInt maxRecordBytes = OptionalInt.empty();
+
+  private OptionalInt maxCatalogRecordBytes = OptionalInt.empty();
 
   /** A pack that a read has found missing or changed. */
   public record Damage(StripeId pack, String description) {}
@@ -215,16 +227,40 @@ public final class Archive {
     }
   }
 
+  /**
+   * Limits the size of the records that this object reads from now on, because a replaced root key
+   * may have forged the manifest that leads to them. A {@link Catalog} holds a page and a table of
+   * each height for each run, so these share their limit.
+   */
+  public void limitRecordsOf(Manifest manifest) throws IOException {
+    long heldCount =
+        manifest.referencedRuns().stream().mapToLong(run -> 2L + Math.max(0, run.height())).sum();
+    if (heldCount > MAX_HELD_RECORDS) {
+      throw new IOException(
+          ArchiveFormat.name(manifest.time())
+              + ": has more runs or higher tables than any store writes, so it is forged");
+    }
+    maxRecordBytes = OptionalInt.of(MAX_UNVOUCHED_BYTES / 2);
+    maxCatalogRecordBytes = OptionalInt.of((int) (MAX_UNVOUCHED_BYTES / Math.max(2, heldCount)));
+  }
+
   <T> T read(ArchiveFormat<T> format, List<PackRange> ranges) throws IOException {
-    return format.open(cipher, ArchiveFormat.name(ranges.getFirst().pack()), join(ranges));
+    var limit = format.equals(ArchiveFormat.PAGE) ? maxCatalogRecordBytes : maxRecordBytes;
+    return format.openWithin(
+        cipher, ArchiveFormat.name(ranges.getFirst().pack()), join(ranges, limit), limit);
   }
 
   RecordReader table(List<PackRange> ranges) throws IOException {
+    var limit = maxCatalogRecordBytes;
     return ArchiveFormat.TABLE.openLarge(
-        cipher, ArchiveFormat.name(ranges.getFirst().pack()), join(ranges));
+        cipher, ArchiveFormat.name(ranges.getFirst().pack()), join(ranges, limit), limit);
   }
 
-  private byte[] join(List<PackRange> ranges) throws IOException {
+  private byte[] join(List<PackRange> ranges, OptionalInt maxBytes) throws IOException {
+    ArchiveFormat.requireWithin(
+        ArchiveFormat.name(ranges.getFirst().pack()),
+        ranges.stream().mapToLong(range -> Integer.toUnsignedLong(range.length())).sum(),
+        maxBytes);
     var joined = ByteBuffer.allocate(ranges.stream().mapToInt(PackRange::length).sum());
     for (var range : ranges) {
       joined.put(read(range));

@@ -13,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.Deflater;
@@ -25,6 +26,7 @@ import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.record.RecordCodec;
 import ninebark.storagenode.record.RecordReader;
+import ninebark.storagenode.units.Amounts;
 
 /**
  * The names and bytes of an archive. Pure, except for random nonces.
@@ -102,6 +104,11 @@ public final class ArchiveFormat<T> {
   /** Returns true if the name of a manifest can express this time. */
   static boolean hasName(Instant manifest) {
     return !manifest.isBefore(Instant.EPOCH) && !manifest.isAfter(LAST_NAMED_TIME);
+  }
+
+  /** Returns the nearest time that the name of a manifest can express. */
+  static Instant nearestNamed(Instant time) {
+    return time.isBefore(Instant.EPOCH) ? Instant.EPOCH : hasName(time) ? time : LAST_NAMED_TIME;
   }
 
   public static String name(StripeId pack) {
@@ -196,13 +203,49 @@ public final class ArchiveFormat<T> {
     return Sha256.hex(codec.encode(value));
   }
 
-  /** Authenticates a large record. Inflates twice, so that the heap holds only one copy. */
-  RecordReader openLarge(DataCipher root, String name, byte[] sealed) throws IOException {
+  /**
+   * Authenticates a record that may have a limit of size, and returns its bytes. Inflates twice, so
+   * that the heap holds only one copy.
+   *
+   * @param maxBytes see {@link #requireWithin}
+   */
+  RecordReader openLarge(DataCipher root, String name, byte[] sealed, OptionalInt maxBytes)
+      throws IOException {
     var compressed = decrypt(root, name, sealed);
     try (var counted = inflate(compressed);
         var zlib = inflate(compressed)) {
-      var bytes = new byte[Math.toIntExact(counted.transferTo(OutputStream.nullOutputStream()))];
-      return new RecordReader(bytes, 0, zlib.readNBytes(bytes, 0, bytes.length));
+      long length = 0;
+      var piece = new byte[8 << 10];
+      for (int count = counted.read(piece); count >= 0; count = counted.read(piece)) {
+        length += count;
+        requireWithin(name, length, maxBytes);
+      }
+      var bytes = new byte[Math.toIntExact(length)];
+      var reader = new RecordReader(bytes, 0, zlib.readNBytes(bytes, 0, bytes.length));
+      maxBytes.ifPresent(limit -> reader.limitElements(limit / BYTES_PER_ELEMENT));
+      return reader;
+    }
+  }
+
+  /** Opens a record like {@link #open}, unless it exceeds a limit. */
+  T openWithin(DataCipher root, String name, byte[] sealed, OptionalInt maxBytes)
+      throws IOException {
+    return maxBytes.isEmpty()
+        ? open(root, name, sealed)
+        : codec.decode(openLarge(root, name, sealed, maxBytes));
+  }
+
+  /**
+   * Fails if a record is too large. That is no damage, because a real record may only need a larger
+   * heap.
+   *
+   * @param maxBytes empty for a record for which the newest root key vouches
+   */
+  static void requireWithin(String name, long length, OptionalInt maxBytes) throws IOException {
+    if (maxBytes.isPresent() && (length < 0 || length > maxBytes.getAsInt())) {
+      throw new IOException(
+          "%s: has a record of more than %s, which a replaced root key may have forged. If you trust this restore point, raise -Xmx in NINEBARK_JAVA_OPTS"
+              .formatted(name, Amounts.bytes(maxBytes.getAsInt())));
     }
   }
 

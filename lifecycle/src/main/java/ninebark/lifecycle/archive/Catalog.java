@@ -194,8 +194,13 @@ public final class Catalog {
             salvage.entryCount() == run.entryCount()
                 ? "%s; the %d records of the catalog that it lists were found without it"
                     .formatted(lost.getMessage(), run.entryCount())
-                : "%s, so %d records of the catalog are unknown, and objects may be missing or older"
-                    .formatted(lost.getMessage(), run.entryCount() - salvage.entryCount()));
+                : "%s, so %d records of the catalog are unknown, and objects may be missing or older%s"
+                    .formatted(
+                        lost.getMessage(),
+                        run.entryCount() - salvage.entryCount(),
+                        salvages && salvage.needsOlderKey()
+                            ? ". The older key file may find them, although a person who knew that key could have forged them"
+                            : ""));
       }
       isOpen = true;
     }

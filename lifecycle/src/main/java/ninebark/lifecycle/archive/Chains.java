@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import ninebark.storagenode.failure.Failures;
@@ -31,21 +32,24 @@ import ninebark.storagenode.provider.ReadRefusedException;
  * of a chain names them. Others are refused without being read. Before the oldest link, they form
  * chains that are not {@linkplain Chain#isVerified verified}.
  *
- * <p>The walk holds a few manifests of each chain, and a limited number of chains. Threads: one.
+ * <p>Forged manifests may be many and large. So the walk follows a limited number of chains,
+ * remembers only {@linkplain ManifestSummary summaries} of them, and reads only small manifests
+ * ahead. Threads: one.
  */
 public final class Chains {
   private static final int MAX_CHAINS = 16;
   private static final int MAX_ABANDONED = 100_000;
-  private static final int PARALLEL_READS = 16;
+  static final int PARALLEL_READS = 16;
 
   private final Manifests manifests;
   private final ManifestListing listing;
   private final BiConsumer<Instant, String> damage;
+  private final int newestKeyVersion;
   private final int trustedKeyVersion;
   private final Instant firstTrusted;
   private final List<Chain> chains = new ArrayList<>();
   private final Set<Instant> abandoned = new HashSet<>();
-  private final Map<Instant, Read> readAhead = new HashMap<>();
+  private final Map<Instant, Optional<StoredManifest>> readAhead = new HashMap<>();
   private Instant position = Instant.MAX;
   private Optional<Instant> newestRefused = Optional.empty();
   private long refusedCount;
@@ -53,18 +57,18 @@ public final class Chains {
 
   /** A chain, as far as the walk has followed it. */
   public static final class Chain {
-    private final StoredManifest tip;
+    private final ManifestSummary tip;
     private final boolean isAbandoned;
-    private Manifest oldest;
+    private ManifestSummary oldest;
     private boolean isVerified = true;
 
-    private Chain(StoredManifest tip, boolean isAbandoned) {
+    private Chain(ManifestSummary tip, boolean isAbandoned) {
       this.tip = tip;
       this.isAbandoned = isAbandoned;
-      oldest = tip.manifest();
+      oldest = tip;
     }
 
-    public StoredManifest tip() {
+    public ManifestSummary tip() {
       return tip;
     }
 
@@ -92,16 +96,10 @@ public final class Chains {
    *
    * @param chains all chains that have the manifest
    */
-  public record Step(StoredManifest stored, List<Chain> chains) {
+  public record Step(StoredManifest stored, ManifestSummary summary, List<Chain> chains) {
     public Manifest manifest() {
       return stored.manifest();
     }
-  }
-
-  private sealed interface Read {
-    record Intact(StoredManifest stored) implements Read {}
-
-    record Failed(IOException failure) implements Read {}
   }
 
   /**
@@ -112,6 +110,7 @@ public final class Chains {
     this.manifests = archive.manifests();
     this.listing = listing;
     this.damage = damage;
+    newestKeyVersion = archive.cipher().newestVersion();
     trustedKeyVersion = newestReadableKeyVersion();
     firstTrusted = listing.firstOf(trustedKeyVersion).orElse(Instant.MAX);
   }
@@ -126,21 +125,22 @@ public final class Chains {
             .toList();
     for (int version : versions) {
       for (var entry : entries.entrySet()) {
-        if (entry.getValue().keyVersion() == version) {
-          var read = attempt(entry.getKey(), version);
-          if (version == versions.getLast() || read instanceof Read.Intact) {
-            readAhead.put(entry.getKey(), read);
-            return version;
-          }
-          if (read instanceof Read.Failed(var failure)
-              && !(failure instanceof DamagedObjectException
-                  || failure instanceof ReadRefusedException)) {
-            throw failure;
-          }
+        if (entry.getValue().keyVersion() == version
+            && (version == versions.getLast() || isReadable(entry.getKey(), version))) {
+          return version;
         }
       }
     }
     return 0;
+  }
+
+  private boolean isReadable(Instant time, int keyVersion) throws IOException {
+    try {
+      readAhead.put(time, Optional.of(manifests.read(time, keyVersion)));
+      return true;
+    } catch (DamagedObjectException | ReadRefusedException _) {
+      return false;
+    }
   }
 
   /** Returns the newest version of the root key with which an intact manifest was written. */
@@ -240,7 +240,8 @@ public final class Chains {
       return Optional.empty();
     }
     var stored = readUnlinked(time, keyVersion);
-    return Optional.of(step(stored, List.of(begin(stored))));
+    var summary = ManifestSummary.of(stored);
+    return Optional.of(step(stored, summary, List.of(begin(summary))));
   }
 
   /** Reads the predecessor of these chains. */
@@ -249,18 +250,15 @@ public final class Chains {
     var link = child.previousLink().orElseThrow();
     var entry = Optional.ofNullable(listing.entries().get(link.time()));
     int keyVersion = entry.map(ManifestListing.Entry::keyVersion).orElse(trustedKeyVersion);
+    Predicate<Manifest> isLinked =
+        found -> link.matches(found) && found.store().equals(child.store());
+    var ready = readAhead(link.time()).filter(found -> isLinked.test(found.manifest()));
     var stored =
-        readAhead(link.time()).orElse(null) instanceof Read.Intact(var ready)
-                && link.matches(ready.manifest())
-                && ready.manifest().store().equals(child.store())
-            ? ready
-            : manifests.read(
-                link.time(),
-                keyVersion,
-                found -> link.matches(found) && found.store().equals(child.store()));
+        ready.isPresent() ? ready.get() : manifests.read(link.time(), keyVersion, isLinked);
+    var summary = ManifestSummary.of(stored);
     // Release 0.1.0 links by name only, and a replaced key can add a version to an old name.
     if (link.digest().isEmpty()
-        && stored.keyVersion() < trustedKeyVersion
+        && stored.keyVersion() < newestKeyVersion
         && (stored.keyVersion() < keyVersion
             || (entry.filter(ManifestListing.Entry::isOverwritten).isPresent()
                 && hasOtherContent(stored)))) {
@@ -268,9 +266,10 @@ public final class Chains {
     }
     return step(
         stored,
+        summary,
         waiting.stream()
             .filter(chain -> chain.oldest.store().equals(child.store()))
-            .filter(chain -> chain.oldest.previousLink().orElseThrow().matches(stored.manifest()))
+            .filter(chain -> chain.oldest.previousLink().orElseThrow().matches(summary.link()))
             .toList());
   }
 
@@ -288,13 +287,12 @@ public final class Chains {
     }
   }
 
-  private Chain begin(StoredManifest tip) {
+  private Chain begin(ManifestSummary tip) {
     boolean isTrusted = tip.keyVersion() >= trustedKeyVersion;
     var chain = new Chain(tip, !isTrusted || abandoned.contains(tip.time()));
     chain.isVerified = isTrusted;
     chains.removeAll(chains.stream().filter(this::isAbsorbed).toList());
-    if (chains.stream().noneMatch(other -> isRetry(other.oldest, tip.manifest()))
-        && makeRoomFor(chain)) {
+    if (chains.stream().noneMatch(other -> isRetry(other.oldest, tip)) && makeRoomFor(chain)) {
       chains.add(chain);
     }
     return chain;
@@ -330,30 +328,31 @@ public final class Chains {
    * notice of a second writer archives nothing, and so does not pass as the retry of real changes.
    * That keeps the checks of a store quiet, but it is a guess, so a restore asks all the same.
    */
-  private static boolean isRetry(Manifest later, Manifest failed) {
-    return later.lineage().isEmpty()
+  private static boolean isRetry(ManifestSummary later, ManifestSummary failed) {
+    return !later.hasLineage()
         && later.store().equals(failed.store())
         && later.previous().equals(failed.previous())
-        && (!later.newPacks().isEmpty() || failed.newPacks().isEmpty());
+        && (later.hasNewPacks() || !failed.hasNewPacks());
   }
 
-  private Step step(StoredManifest stored, List<Chain> members) {
-    members.forEach(chain -> chain.oldest = stored.manifest());
+  private Step step(StoredManifest stored, ManifestSummary summary, List<Chain> members) {
+    members.forEach(chain -> chain.oldest = summary);
     if (members.stream().anyMatch(Chain::isVerified) && abandoned.size() < MAX_ABANDONED) {
       abandoned.addAll(stored.manifest().abandoned());
     }
-    return new Step(stored, members);
+    return new Step(stored, summary, members);
   }
 
   private StoredManifest readUnlinked(Instant time, int keyVersion) throws IOException {
-    return switch (readAhead(time).orElseGet(() -> attempt(time, keyVersion))) {
-      case Read.Intact(var stored) -> stored;
-      case Read.Failed(var failure) -> throw failure;
-    };
+    var ready = readAhead(time);
+    return ready.isPresent() ? ready.get() : manifests.read(time, keyVersion);
   }
 
-  /** Reads a name of the trusted key together with the next such names; empty for other names. */
-  private Optional<Read> readAhead(Instant time) {
+  /**
+   * Reads a name of the trusted key together with the next such names. Returns empty for other
+   * names, and for a manifest that is large or needs a search.
+   */
+  private Optional<StoredManifest> readAhead(Instant time) {
     if (!readAhead.containsKey(time) && isTrusted(time)) {
       var results =
           listing.entries().subMap(firstTrusted, true, time, true).descendingKeySet().stream()
@@ -361,23 +360,16 @@ public final class Chains {
               .limit(PARALLEL_READS)
               .gather(
                   Gatherers.mapConcurrent(
-                      PARALLEL_READS, at -> Map.entry(at, attempt(at, trustedKeyVersion))))
+                      PARALLEL_READS,
+                      at -> Map.entry(at, manifests.readIfSmall(at, trustedKeyVersion))))
               .toList();
       results.forEach(result -> readAhead.put(result.getKey(), result.getValue()));
     }
-    return Optional.ofNullable(readAhead.get(time));
+    return readAhead.getOrDefault(time, Optional.empty());
   }
 
   private boolean isTrusted(Instant time) {
     var entry = listing.entries().get(time);
     return entry != null && entry.keyVersion() == trustedKeyVersion;
-  }
-
-  private Read attempt(Instant time, int keyVersion) {
-    try {
-      return new Read.Intact(manifests.read(time, keyVersion));
-    } catch (IOException failure) {
-      return new Read.Failed(failure);
-    }
   }
 }

@@ -87,6 +87,11 @@ public record Manifest(
     public boolean matches(Manifest manifest) {
       return manifest.time.equals(time) && (digest.isEmpty() || digest.equals(manifest.digest()));
     }
+
+    /** Returns true if this link names the manifest that has the other link. */
+    public boolean matches(Link other) {
+      return other.time.equals(time) && (digest.isEmpty() || digest.equals(other.digest));
+    }
   }
 
   /**

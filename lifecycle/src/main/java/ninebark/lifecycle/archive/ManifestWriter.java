@@ -210,7 +210,9 @@ public final class ManifestWriter {
             List.of(),
             time,
             Map.of(),
-            other.progress(),
+            // The store may continue this manifest, and must then scan each bucket from its start.
+            other.progress().keySet().stream()
+                .collect(Collectors.toMap(id -> id, _ -> BucketProgress.NEW)),
             other.keep(),
             isRedundant() ? lineage(now, false) : Optional.empty(),
             Optional.empty()),

@@ -3,11 +3,15 @@ package ninebark.lifecycle.archive;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.DataCipher;
@@ -30,6 +34,18 @@ public final class Manifests {
   /** Limits what a forged manifest can inflate to. */
   private static final int MAX_INFLATED_BYTES =
       Math.clamp(Runtime.getRuntime().maxMemory() / 32, Provider.MAX_READ_BYTES, 64 << 20);
+
+  /** Limits what each of many simultaneous reads can receive, and inflate to. */
+  private static final int MAX_SMALL_BYTES = MAX_INFLATED_BYTES / Chains.PARALLEL_READS;
+
+  /** Far more than a real manifest abandons. A reader may send requests for each of them. */
+  private static final int MAX_ABANDONED = 256;
+
+  /** The digests and addresses of a lineage, which readers keep in memory and print. */
+  private static final Pattern SHORT_TEXT = Pattern.compile("\\P{Cc}{0,4096}");
+
+  /** So many manifests of one time are remembered, so that their copies are passed on only once. */
+  private static final int MAX_REMEMBERED = 1_000;
 
   private final Provider provider;
   private final DataCipher key;
@@ -111,8 +127,78 @@ public final class Manifests {
    * @throws DamagedObjectException if no copy and no version of it is intact
    */
   public StoredManifest read(Instant time, int keyVersion) throws IOException {
-    // Many of these reads run in parallel, so they must not decode what a replaced key has forged.
     return new Search(time, named -> named == keyVersion, _ -> true).run(keyVersion);
+  }
+
+  /**
+   * Reads a manifest that a walk has seen.
+   *
+   * @throws DamagedObjectException if the provider no longer returns it
+   */
+  public StoredManifest read(ManifestSummary seen) throws IOException {
+    return new Search(seen.time(), named -> named == seen.keyVersion(), seen.link()::matches)
+        .run(seen.keyVersion());
+  }
+
+  /**
+   * Reads the current version of a manifest's first copy, with so little memory that many threads
+   * can do that at once. Returns empty if it is large, or if anything fails, which {@link
+   * #read(Instant, int)} then finds out.
+   */
+  Optional<StoredManifest> readIfSmall(Instant time, int keyVersion) {
+    var name = names.manifest(time, keyVersion, 0);
+    try {
+      return Optional.of(
+          open(time, name, provider.read(name, 0, MAX_SMALL_BYTES), MAX_SMALL_BYTES));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Streams each authentic manifest of a period, from all names, versions and root keys, and
+   * without regard to chains. So no forgery can keep a real manifest from the visitor.
+   *
+   * @param until is included
+   * @param refusals receives the provider's error for each version that it does not return
+   */
+  void forEachAuthentic(
+      Instant from, Instant until, Consumer<ManifestSummary> visitor, Consumer<String> refusals)
+      throws IOException {
+    var first = ArchiveFormat.name(ArchiveFormat.nearestNamed(from));
+    var last = ArchiveFormat.name(ArchiveFormat.nearestNamed(until));
+    int common = Arrays.mismatch(first.toCharArray(), last.toCharArray());
+    var prefix =
+        common < 0
+            ? first
+            : first.substring(0, Math.max(common, ArchiveFormat.MANIFESTS.length() + 1));
+    var seen = new LinkedHashSet<Manifest.Link>();
+    provider.forEach(
+        prefix,
+        common < 0 ? "" : first,
+        object -> {
+          var time =
+              ArchiveFormat.manifestOf(object.name())
+                  .filter(at -> !at.isBefore(from) && !at.isAfter(until))
+                  .filter(at -> isAuthentic(at, object.name()));
+          if (time.isEmpty() || object.length() > Provider.MAX_READ_BYTES) {
+            return;
+          }
+          try {
+            var sealed = provider.read(object.name(), object.version(), 0, Provider.MAX_READ_BYTES);
+            var summary = ManifestSummary.of(open(time.get(), object.name(), sealed));
+            if (seen.add(summary.link())) {
+              visitor.accept(summary);
+            }
+            if (seen.size() > MAX_REMEMBERED) {
+              seen.removeFirst();
+            }
+          } catch (ReadRefusedException refused) {
+            refusals.accept(object.name() + ": " + Failures.describe(refused));
+          } catch (DamagedObjectException _) {
+            // This version is no manifest.
+          }
+        });
   }
 
   /**
@@ -203,13 +289,17 @@ public final class Manifests {
 
   private StoredManifest open(Instant time, String name, byte[] sealed)
       throws DamagedObjectException {
+    return open(time, name, sealed, MAX_INFLATED_BYTES);
+  }
+
+  private StoredManifest open(Instant time, String name, byte[] sealed, int maxBytes)
+      throws DamagedObjectException {
     int named = names.authenticate(time, name).orElseThrow().keyVersion();
     // Release 0.1.0 made the name first, so a rotation could come between name and content.
     for (int version = named; ; version++) {
       try {
         var manifest =
-            ArchiveFormat.MANIFEST.openUntrusted(
-                key.ofVersion(version), name, sealed, MAX_INFLATED_BYTES);
+            ArchiveFormat.MANIFEST.openUntrusted(key.ofVersion(version), name, sealed, maxBytes);
         if (!manifest.time().equals(time)) {
           throw new DamagedObjectException(
               name, "found the manifest of %s, expected %s".formatted(manifest.time(), time));
@@ -221,6 +311,9 @@ public final class Manifests {
             .allMatch(ArchiveFormat::hasName)) {
           throw new DamagedObjectException(name, "refers to a time that no manifest can have");
         }
+        if (!manifest.lineage().stream().allMatch(Manifests::isPlausible)) {
+          throw new DamagedObjectException(name, "has a lineage that no store would write");
+        }
         return new StoredManifest(manifest, named);
       } catch (DamagedObjectException damaged) {
         if (version == key.newestVersion()) {
@@ -228,6 +321,12 @@ public final class Manifests {
         }
       }
     }
+  }
+
+  private static boolean isPlausible(Manifest.Lineage lineage) {
+    return lineage.abandoned().size() <= MAX_ABANDONED
+        && Stream.of(lineage.previousDigest(), lineage.folder())
+            .allMatch(SHORT_TEXT.asMatchPredicate());
   }
 
   /** Uploads all copies of a manifest. */

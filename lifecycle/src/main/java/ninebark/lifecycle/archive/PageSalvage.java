@@ -18,7 +18,8 @@ import ninebark.storagenode.provider.DamagedObjectException;
  * with a magic number. So the search goes backwards from the table, also into the writer's previous
  * packs, until it has as many entries as the manifest counts, or meets another kind of record. The
  * pages are authentic, but no digest proves that they belong to this run. So only a restore uses
- * them, and it reports the damage all the same.
+ * them, and it reports the damage all the same. It uses none under a replaced root key, whose
+ * holder can forge pages.
  *
  * <p>Threads: one.
  */
@@ -43,11 +44,20 @@ final class PageSalvage {
     return entryCount;
   }
 
+  /**
+   * Returns true if the pages could only be saved with a key file in which their key is the newest.
+   */
+  boolean needsOlderKey() {
+    var table = run.table().getFirst();
+    return table.mirror().isEmpty() && archive.hasReplacedKey(table.pack());
+  }
+
   /** Returns the last pages of the run, in their order; all of them unless more is damaged. */
   List<Manifest.PageReference> find() throws IOException {
     var table = run.table().getFirst();
     try {
-      boolean hasMore = table.mirror().isEmpty() && addPages(table.pack(), table.offset());
+      boolean hasMore =
+          table.mirror().isEmpty() && !needsOlderKey() && addPages(table.pack(), table.offset());
       for (var pack = archive.names().packBefore(table.pack());
           hasMore && pack.isPresent();
           pack = archive.names().packBefore(pack.get())) {
@@ -82,7 +92,10 @@ final class PageSalvage {
       var sealed = archive.readUnverified(pack, start, end - start);
       var entries =
           ArchiveFormat.PAGE.openUntrusted(
-              archive.cipher(), ArchiveFormat.name(pack), sealed, MAX_PAGE_BYTES);
+              archive.cipher().ofVersion(archive.cipher().newestVersion()),
+              ArchiveFormat.name(pack),
+              sealed,
+              MAX_PAGE_BYTES);
       if (entries.isEmpty()
           || (!pages.isEmpty()
               && entries.getLast().key().compareTo(pages.getFirst().first()) > 0)) {

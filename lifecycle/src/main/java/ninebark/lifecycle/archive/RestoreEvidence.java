@@ -69,7 +69,9 @@ record RestoreEvidence(
               .formatted(chainCount));
     }
     if (twin.isPresent()) {
-      return Optional.of(describeTwin(twin.get()));
+      return Optional.of(
+          "%s: has two different manifests (%s). One of them was copied here from another folder, or forged with a root key that was replaced since"
+              .formatted(ArchiveFormat.name(twin.get()), twin.get()));
     }
     if (matchCount == 0) {
       return Optional.of(
@@ -91,10 +93,5 @@ record RestoreEvidence(
         folder ->
             "the newest restore point was written to %s, and this folder also has manifests that may have been written here. If you have moved the backup, or use another address for it, choose the restore point. Otherwise it was copied here; for a folder that the store left before a rotation, use the older key file"
                 .formatted(folder));
-  }
-
-  static String describeTwin(Instant time) {
-    return "%s: has two different manifests (%s). One of them was copied here from another folder, or forged with a root key that was replaced since"
-        .formatted(ArchiveFormat.name(time), time);
   }
 }

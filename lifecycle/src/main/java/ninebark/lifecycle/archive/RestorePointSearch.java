@@ -5,11 +5,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException.Candidate;
 import ninebark.storagenode.provider.DamagedObjectException;
@@ -22,18 +24,20 @@ import ninebark.storagenode.units.Amounts;
  * <p>The newest restore point is the tip of the archive's only {@linkplain Chains chain}. The
  * restore point of a moment is the last one in that chain which was finished by then on the store's
  * clock. This class only collects the {@link RestoreEvidence}, which decides whether the operator
- * must choose.
+ * must choose. The operator answers with a {@link RestorePointId}, which needs no search, so
+ * nothing that an intruder adds can hide or exchange the chosen restore point.
  *
  * <p>Threads: one.
  */
 public final class RestorePointSearch {
   private static final int MAX_CANDIDATES_PER_CHAIN = 4;
+  private static final int MAX_VERSIONS_PER_NAME = 8;
   private static final int MAX_TRAILS = 64;
   private static final int MAX_REPORTED_DAMAGE = 100;
 
   private final Archive archive;
   private final Instant until;
-  private final Optional<Instant> exactly;
+
   private final Optional<Manifest.Link> own;
   private final Map<Chains.Chain, Trail> trails = new LinkedHashMap<>();
 
@@ -52,51 +56,126 @@ public final class RestorePointSearch {
   /** True if a manifest of the walk was written to the address that is being read. */
   private boolean hasOwnFolder;
 
-  /** A listed manifest of any time that could not be read. */
-  private Optional<String> firstDamage = Optional.empty();
-
   /**
    * A damaged manifest that is newer than all intact manifests, and whose name is after the moment.
    * It may be in time all the same, because names stay ahead of a clock that was corrected.
    */
   private Optional<String> laterDamage = Optional.empty();
 
-  /** True if there were too many chains to offer them all. */
-  private boolean hasOmittedChains;
+  /** True if there were too many chains or versions to offer them all. */
+  private boolean hasOmittedCandidates;
 
   /** True if the listing may have skipped the newest manifest. */
   private boolean isEndUncertain;
 
-  /**
-   * A restore point that fits.
-   *
-   * @param isOfKnownStore true if the newest root key has written the tip of its chain, so that a
-   *     forger cannot have chosen the id of its store
-   */
-  private record Match(Manifest manifest, boolean isVouchedFor, boolean isOfKnownStore) {}
+  /** A restore point that fits. */
+  private record Match(ManifestSummary manifest, boolean isVouchedFor) {}
 
   /**
    * @param moment empty for the newest restore point
-   * @param exactly the time of the restore point that the operator has chosen; it overrides the
-   *     moment
    * @param own the newest manifest that the restoring store has itself written to this archive
    */
   public RestorePointSearch(
-      Archive archive,
-      Optional<Instant> moment,
-      Optional<Instant> exactly,
-      Optional<Manifest.Link> own) {
+      Archive archive, Optional<Instant> moment, Optional<Manifest.Link> own) {
     this.archive = archive;
-    this.until = exactly.or(() -> moment).orElse(Instant.MAX);
-    this.exactly = exactly;
+    this.until = moment.orElse(Instant.MAX);
     this.own = own;
+  }
+
+  /** Reads the restore point that the operator has chosen, from any name, version and root key. */
+  public static RestorePoint readChosen(Archive archive, RestorePointId id) throws IOException {
+    requireAllVersions(archive);
+    StoredManifest stored;
+    try {
+      stored = archive.manifests().read(id.time(), archive.cipher().newestVersion(), id::matches);
+    } catch (DamagedObjectException missing) {
+      throw new IOException(
+          "found no intact restore point %s that this root key can read".formatted(id), missing);
+    }
+    var notes = new ArrayList<String>();
+    if (stored.keyVersion() < archive.cipher().newestVersion()) {
+      notes.add("This restore point was written with a replaced root key.");
+      archive.limitRecordsOf(stored.manifest());
+    }
+    return result(archive, stored.manifest(), notes, new ArrayList<>());
+  }
+
+  /**
+   * Streams all restore points of a period that the root key can read, including forged ones, in
+   * constant memory.
+   *
+   * @param refusals receives the provider's error for each version that it does not return
+   */
+  public static void list(
+      Archive archive,
+      Instant from,
+      Instant until,
+      Consumer<Candidate> visitor,
+      Consumer<String> refusals)
+      throws IOException {
+    requireAllVersions(archive);
+    archive
+        .manifests()
+        .forEachAuthentic(
+            from,
+            until,
+            manifest -> {
+              var predecessor =
+                  manifest
+                      .previousLink()
+                      .map(
+                          link ->
+                              "after "
+                                  + RestorePointId.of(link)
+                                      .map(Object::toString)
+                                      .orElse(link.time().toString()));
+              visitor.accept(
+                  candidate(
+                      manifest,
+                      true,
+                      List.of(predecessor.orElse("without a predecessor")),
+                      manifest.keyVersion() == archive.cipher().newestVersion()));
+            },
+            refusals);
+  }
+
+  private static void requireAllVersions(Archive archive) {
+    if (!archive.isTier()) {
+      archive.provider().requireAllVersions();
+    }
+  }
+
+  private static Candidate candidate(
+      ManifestSummary manifest, boolean hasClock, List<String> further, boolean isVouchedFor) {
+    var facts = new ArrayList<String>();
+    facts.add("of store " + manifest.store());
+    facts.add(
+        hasClock
+            ? "written at " + manifest.clock() + " on its clock"
+            : "written at an unknown time");
+    facts.addAll(further);
+    if (!manifest.hasAllChanges()) {
+      facts.add("incomplete");
+    }
+    if (!isVouchedFor) {
+      facts.add("under a replaced root key");
+    }
+    return new Candidate(manifest.id(), String.join(", ", facts));
+  }
+
+  private Candidate candidate(Match match, List<String> further) {
+    var facts = new ArrayList<>(further);
+    if (isOwn(match.manifest)) {
+      facts.add("the newest that this store has written");
+    }
+    return candidate(match.manifest, !hasNoClock(match.manifest), facts, match.isVouchedFor);
   }
 
   /** The search in one chain, which sees its manifests from the newest to the oldest. */
   private final class Trail {
     final Chains.Chain chain;
     final List<Match> matches = new ArrayList<>();
-    Optional<Manifest> newer = Optional.empty();
+    Optional<ManifestSummary> newer = Optional.empty();
     Optional<Instant> lastChange = Optional.empty();
     long unsharedCount;
     boolean hasClockGoneBack;
@@ -110,60 +189,43 @@ public final class RestorePointSearch {
     }
 
     void see(Chains.Step step) {
-      var manifest = step.manifest();
+      var manifest = step.summary();
       unsharedCount += step.chains().size() == 1 ? 1 : 0;
-      if (lastChange.isEmpty() && !manifest.newPacks().isEmpty()) {
+      if (lastChange.isEmpty() && manifest.hasNewPacks()) {
         lastChange = Optional.of(manifest.clock());
       }
       // A link of feature level 1 has no digest, so any manifest with the right name fits it.
       isVouchedFor &=
           step.stored().keyVersion() == archive.cipher().newestVersion()
-              || newer.stream().allMatch(next -> next.lineage().isPresent());
+              || newer.stream().allMatch(ManifestSummary::hasLineage);
       if (fits(manifest) && matches.size() < MAX_CANDIDATES_PER_CHAIN) {
-        matches.add(
-            new Match(
-                manifest,
-                isVouchedFor,
-                chain.tip().keyVersion() == archive.cipher().newestVersion()));
+        matches.add(new Match(manifest, isVouchedFor));
       }
       hasClockGoneBack |= !matches.isEmpty() && !mayBeInTime(manifest);
       newer = Optional.of(manifest);
     }
 
-    private boolean fits(Manifest manifest) {
-      if (exactly.isPresent()) {
-        return manifest.time().equals(until);
-      }
+    private boolean fits(ManifestSummary manifest) {
       return mayBeInTime(manifest)
           && newer.stream()
               .allMatch(next -> !mayBeInTime(next) || (hasNoClock(next) && !hasNoClock(manifest)));
     }
 
     Candidate describe(Match match) {
-      var manifest = match.manifest;
-      var facts = new ArrayList<String>();
-      facts.add("of store " + manifest.store());
-      facts.add(
-          hasNoClock(manifest)
-              ? "written at an unknown time"
-              : "written at " + manifest.clock() + " on its clock");
-      if (trails.size() > 1) {
-        facts.add(
-            "in a chain with " + Amounts.count(unsharedCount, "restore point") + " of its own");
-        facts.add(lastChange.map(time -> "last changed at " + time).orElse("with no change"));
-      }
-      if (!manifest.hasAllChanges()) {
-        facts.add("incomplete");
-      }
-      if (!match.isVouchedFor) {
-        facts.add("under a replaced root key");
-      }
-      return new Candidate(manifest.time(), String.join(", ", facts));
+      return candidate(
+          match,
+          trails.size() == 1
+              ? List.of()
+              : List.of(
+                  "in a chain with "
+                      + Amounts.count(unsharedCount, "restore point")
+                      + " of its own",
+                  lastChange.map(time -> "last changed at " + time).orElse("with no change")));
     }
   }
 
   /** A manifest that was finished later may have the very changes that are to be undone. */
-  private boolean mayBeInTime(Manifest manifest) {
+  private boolean mayBeInTime(ManifestSummary manifest) {
     return !manifest.clock().isAfter(until) || hasNoClock(manifest);
   }
 
@@ -171,10 +233,10 @@ public final class RestorePointSearch {
    * Returns true for a manifest of feature level 1 that was written while the clock was behind the
    * name of its predecessor. It is named one millisecond later, and its real time is unknown.
    */
-  private boolean hasNoClock(Manifest manifest) {
+  private boolean hasNoClock(ManifestSummary manifest) {
     return !until.equals(Instant.MAX)
-        && manifest.lineage().isEmpty()
-        && !manifest.newPacks().isEmpty()
+        && !manifest.hasLineage()
+        && manifest.hasNewPacks()
         && manifest.previous().filter(manifest.time().minusMillis(1)::equals).isPresent();
   }
 
@@ -182,16 +244,14 @@ public final class RestorePointSearch {
    * @throws AmbiguousRestorePointException if the operator must choose
    */
   public RestorePoint run() throws IOException {
-    if (!archive.isTier()) {
-      archive.provider().requireAllVersions();
-    }
+    requireAllVersions(archive);
     var listing = archive.manifests().list(Optional.empty(), until);
-    isEndUncertain = exactly.isEmpty() && !archive.manifests().confirmEnd(listing);
+    isEndUncertain = !archive.manifests().confirmEnd(listing);
     var chains = new Chains(archive, listing, this::noteDamage);
     var position = Instant.MAX;
     // Names do not go back with the clock, so only a later name can have passed the moment before.
     while (!chains.hasFoundAll() || !hasAllMatches() || position.isAfter(until)) {
-      var step = chains.next(exactly.orElse(Instant.MIN));
+      var step = chains.next(Instant.MIN);
       if (step.isEmpty()) {
         break;
       }
@@ -202,8 +262,8 @@ public final class RestorePointSearch {
     return report(choose(listing, chains), listing, chains);
   }
 
-  private boolean isOwn(StoredManifest stored) {
-    return own.filter(stored.manifest().link()::equals).isPresent();
+  private boolean isOwn(ManifestSummary manifest) {
+    return own.filter(manifest.link()::equals).isPresent();
   }
 
   private void examine(StoredManifest stored, ManifestListing listing, int trustedKeyVersion)
@@ -245,23 +305,22 @@ public final class RestorePointSearch {
     inOrder.sort(Comparator.comparing(trail -> !trail.matches.isEmpty()));
     for (var trail : inOrder) {
       if (!followed.contains(trail.chain)
-          && (exactly.isEmpty() || trail.matches.isEmpty())
           && (trail.chain.isAbandoned() || trails.size() > MAX_TRAILS)) {
         trails.remove(trail.chain);
-        hasOmittedChains |= !trail.chain.isAbandoned();
+        hasOmittedCandidates |= !trail.chain.isAbandoned();
       }
     }
   }
 
   private void noteDamage(Instant time, String description) {
-    firstDamage = firstDamage.or(() -> Optional.of(description));
+
     if (trails.isEmpty() && time.isAfter(until)) {
       laterDamage = laterDamage.or(() -> Optional.of(description));
     }
     // Older damage within a chain does not concern a restore point that was already found.
     boolean isWithinChain =
         trails.values().stream()
-            .flatMap(trail -> trail.newer.flatMap(Manifest::previous).stream())
+            .flatMap(trail -> trail.newer.flatMap(ManifestSummary::previous).stream())
             .anyMatch(expected -> !expected.isBefore(time));
     if (!isWithinChain && !time.isAfter(until) && damage.size() < MAX_REPORTED_DAMAGE) {
       damage.put(time, description);
@@ -276,13 +335,15 @@ public final class RestorePointSearch {
     return !live().isEmpty() && live().stream().noneMatch(trail -> trail.matches.isEmpty());
   }
 
-  private Match choose(ManifestListing listing, Chains chains) throws IOException {
+  private ManifestSummary choose(ManifestListing listing, Chains chains) throws IOException {
     var all = List.copyOf(trails.values());
     if (matchesOf(all).isEmpty()) {
-      throw new IOException(whyNothingFits(listing));
-    }
-    if (exactly.isPresent()) {
-      return matchesOf(all).getFirst();
+      throw new IOException(
+          whyNothingFits(listing)
+              + (listing.entries().values().stream()
+                      .anyMatch(entry -> entry.keyVersion() < archive.cipher().newestVersion())
+                  ? ". A replaced root key may have forged what was found; 'ninebark archive restore-points' lists all"
+                  : ""));
     }
     var live = live();
     var matches = matchesOf(live);
@@ -304,18 +365,18 @@ public final class RestorePointSearch {
                 isEndUncertain && !isOwn,
                 hasOlderKey && !knowsOlderKey && !isOwn,
                 live.stream()
-                    .flatMap(trail -> otherFolder(trail.chain.tip().manifest()).stream())
+                    .flatMap(trail -> otherFolder(archive, trail.chain.tip().folder()).stream())
                     .findFirst()
                     .filter(_ -> (hasOlderKey || hasOwnFolder) && !isOwn))
             .doubt();
     if (doubt.isPresent()) {
       throw ambiguous(doubt.get(), matches.isEmpty() ? all : live);
     }
-    return matches.getFirst();
+    return matches.getFirst().manifest;
   }
 
-  private Optional<String> otherFolder(Manifest manifest) {
-    return manifest.folder().filter(folder -> !folder.equals(archive.provider().address()));
+  private static Optional<String> otherFolder(Archive archive, Optional<String> folder) {
+    return folder.filter(address -> !address.equals(archive.provider().address()));
   }
 
   private static List<Match> matchesOf(List<Trail> among) {
@@ -327,64 +388,87 @@ public final class RestorePointSearch {
       return "found no backup at this address"
           + (until.equals(Instant.MAX) ? "" : " before " + until);
     }
-    if (exactly.isPresent()) {
-      return "found no intact restore point %s that this root key vouches for".formatted(until);
-    }
     if (!damage.isEmpty()) {
       return "found no intact manifest: " + damage.lastEntry().getValue();
     }
     return trails.values().stream()
         .flatMap(trail -> trail.newer.stream())
-        .map(Manifest::clock)
+        .map(ManifestSummary::clock)
         .min(Comparator.naturalOrder())
         .map(first -> "found nothing before %s: the backup begins at %s".formatted(until, first))
         .orElse(
             "found no manifest that this root key can read; name the saved key with --key, and a remote tier with --tier");
   }
 
-  private AmbiguousRestorePointException ambiguous(String reason, List<Trail> among) {
-    var candidates = new LinkedHashMap<Instant, Candidate>();
+  private AmbiguousRestorePointException ambiguous(String reason, List<Trail> among)
+      throws IOException {
+    var candidates = new LinkedHashMap<RestorePointId, Candidate>();
+    var doubtfulNames = new LinkedHashSet<Instant>();
     for (var trail : among) {
-      trail.matches.forEach(
-          match -> candidates.putIfAbsent(match.manifest.time(), trail.describe(match)));
+      for (var match : trail.matches) {
+        candidates.putIfAbsent(match.manifest.id(), trail.describe(match));
+        if (!match.isVouchedFor || twin.isPresent()) {
+          doubtfulNames.add(match.manifest.time());
+        }
+      }
+    }
+    // The walk reads one manifest of each name, and a forged successor can hide the store's own.
+    if (!doubtfulNames.isEmpty()) {
+      own.map(Manifest.Link::time)
+          .filter(time -> !time.isAfter(until))
+          .ifPresent(doubtfulNames::add);
+    }
+    for (var time : doubtfulNames) {
+      addVersions(time, candidates);
     }
     var damaged = damage.isEmpty() ? "" : ". Also, " + damage.lastEntry().getValue();
     var omitted =
-        hasOmittedChains
-            ? ". The archive has more chains than are shown, so the real one may be missing; --restore-point also accepts the exact time of any other restore point"
+        hasOmittedCandidates
+            ? ". The archive has more candidates than are shown, so the real one may be missing"
             : "";
     return new AmbiguousRestorePointException(
         reason + damaged + omitted, List.copyOf(candidates.values()));
   }
 
-  private RestorePoint report(Match match, ManifestListing listing, Chains chains)
+  /** Adds the manifests of a time that are not yet candidates. */
+  private void addVersions(Instant time, Map<RestorePointId, Candidate> candidates)
       throws IOException {
-    var manifest = match.manifest;
+    int maxCount = candidates.size() + MAX_VERSIONS_PER_NAME;
+    archive
+        .manifests()
+        .forEachAuthentic(
+            time,
+            time,
+            manifest -> {
+              boolean isOwn = isOwn(manifest);
+              if (candidates.size() < maxCount || isOwn) {
+                boolean isVouchedFor =
+                    isOwn || manifest.keyVersion() == archive.cipher().newestVersion();
+                candidates.putIfAbsent(
+                    manifest.id(), candidate(new Match(manifest, isVouchedFor), List.of()));
+              } else {
+                hasOmittedCandidates = true;
+              }
+            },
+            _ -> hasOmittedCandidates = true);
+  }
+
+  private RestorePoint report(ManifestSummary match, ManifestListing listing, Chains chains)
+      throws IOException {
+    var manifest = archive.manifests().read(match).manifest();
     var notes = new ArrayList<String>();
-    var problems = new ArrayList<String>();
+    var problems = new ArrayList<>(damage.descendingMap().values());
     chains.refused().ifPresent(notes::add);
-    if (exactly.isEmpty()) {
-      problems.addAll(damage.descendingMap().values());
-      if (live().getFirst().chain.tip().time().equals(manifest.time())) {
-        reportSuccessors(manifest, listing, notes, problems);
-      }
+    if (live().getFirst().chain.tip().time().equals(manifest.time())) {
+      reportSuccessors(manifest, listing, notes, problems);
     }
-    // The operator's choice names only a time, so it cannot decide between these two.
-    if (twin.equals(Optional.of(manifest.time())) || (!match.isVouchedFor && hasRival(match))) {
-      problems.add(RestoreEvidence.describeTwin(manifest.time()));
-    }
-    // An intruder can break the chain after the operator has chosen one of its restore points.
-    if (!match.isVouchedFor && firstDamage.isPresent()) {
-      problems.add(
-          "this restore point may be forged, because a later manifest that could vouch for it cannot be read: "
-              + firstDamage.get());
-    }
-    otherFolder(manifest)
+    return result(archive, manifest, notes, problems);
+  }
+
+  private static RestorePoint result(
+      Archive archive, Manifest manifest, List<String> notes, List<String> problems) {
+    otherFolder(archive, manifest.folder())
         .ifPresent(folder -> notes.add("This restore point was written to " + folder + "."));
-    if (!match.isVouchedFor) {
-      notes.add(
-          "This restore point was written with a replaced root key, and no manifest under the newest key vouches for it.");
-    }
     if (!manifest.isComplete()) {
       problems.add(
           "at "
@@ -392,27 +476,6 @@ public final class RestorePointSearch {
               + ", the backup was still catching up: objects may be missing or older");
     }
     return new RestorePoint(manifest, notes, problems);
-  }
-
-  /**
-   * Returns true if any name, version or root key has another manifest that could be the real one.
-   */
-  private boolean hasRival(Match match) throws IOException {
-    var manifest = match.manifest;
-    try {
-      var _ =
-          archive
-              .manifests()
-              .read(
-                  manifest.time(),
-                  0,
-                  other ->
-                      !other.equals(manifest)
-                          && (!match.isOfKnownStore || other.store().equals(manifest.store())));
-      return true;
-    } catch (DamagedObjectException | ReadRefusedException _) {
-      return false;
-    }
   }
 
   /** Reports the signs that the tip of a chain is not the last manifest that was written. */

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveSource;
-import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.DataCipher;
@@ -176,7 +176,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
    * Creates the bucket if it is missing, and returns its newest manifest. Refuses the archive of
    * another store.
    */
-  private Optional<Manifest> newestOwn(ProviderAccess access, Provider provider)
+  private Optional<StoredManifest> newestOwn(ProviderAccess access, Provider provider)
       throws IOException {
     provider.createBucket();
     var archive = new Archive(provider, state.cipher());
@@ -184,18 +184,17 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     var head = state.head(plan);
     if (head.isPresent()) {
       // Nothing that was planted may keep the operator from replacing the provider's key.
-      return archive.manifests().find(head.get()).map(StoredManifest::manifest);
+      return OwnChain.findOwn(archive, head.get());
     }
     var newest =
         new OwnChain(archive, state, plan, source.store())
-            .tips().stream()
-                .map(StoredManifest::manifest)
-                .filter(found -> found.store().equals(source.store()))
-                .findFirst();
+            .tips().stream().filter(found -> found.store().equals(source.store())).findFirst();
     if (newest.isEmpty() && !hasWritten(plan) && !archive.manifests().list().isEmpty()) {
       throw new IOException(access + ": has the backup of another store; choose another folder");
     }
-    return newest;
+    return newest.isEmpty()
+        ? Optional.empty()
+        : Optional.of(archive.manifests().read(newest.get()));
   }
 
   private boolean hasWritten(BackupPlan plan) throws IOException {
@@ -212,7 +211,15 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     var inUse = last.filter(keep -> keep.url().equals(access.url())).map(BackupState.Keep::time);
     if (inUse.isEmpty()) {
       try (var provider = providers.connect(access)) {
-        inUse = newestOwn(access, provider).flatMap(Manifest::keep);
+        var sent = state.sent(BackupPlan.at(access));
+        // A forged manifest must not shorten the retention.
+        inUse =
+            newestOwn(access, provider)
+                .filter(
+                    found ->
+                        found.keyVersion() == state.cipher().newestVersion()
+                            || sent.has(found.manifest().link()))
+                .flatMap(found -> found.manifest().keep());
       }
     }
     return new DefaultKeep(
@@ -220,11 +227,13 @@ public final class Backup implements Worker.Owner, AutoCloseable {
         inUse.isPresent());
   }
 
-  /** Ends the backup. The provider keeps what it has. */
-  public void disable() throws IOException {
+  /** Ends the backup, and returns its last restore point. The provider keeps what it has. */
+  public Optional<RestorePointId> disable() throws IOException {
+    var plan = state.plan();
     state.removePlan();
     state.endTakeOver();
     hold.setBackupMissing(false);
+    return plan.isEmpty() ? Optional.empty() : state.head(plan.get()).flatMap(RestorePointId::of);
   }
 
   /** Returns the state; empty if there is no backup. */

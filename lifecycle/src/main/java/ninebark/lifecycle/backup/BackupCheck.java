@@ -3,6 +3,7 @@ package ninebark.lifecycle.backup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import ninebark.lifecycle.archive.CatalogEntry.Item;
 import ninebark.lifecycle.archive.CatalogEntry.Member;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestListing;
 import ninebark.lifecycle.archive.Manifests;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
@@ -77,6 +79,15 @@ final class BackupCheck {
   /** After so long, the packs before a cursor no longer count as just verified. */
   private static final Duration CURSOR_EXPIRED = Duration.ofDays(7);
 
+  /** A check gives way so long after the last extension of locks, which is within their margin. */
+  private static final Duration EXTENSION_DEADLINE = Duration.ofDays(8);
+
+  /** The least time that a check has for reading, even if the locks are about to end. */
+  private static final Duration MIN_READING_TIME = Duration.ofMinutes(10);
+
+  /** A check that neither reads all packs nor extends the locks verifies about so many locks. */
+  private static final int DAILY_LOCK_COUNT = 100_000;
+
   private static final int INDEX_PAGE = 500;
   private static final int SAMPLE_COUNT = 20;
   private static final int SMALL_PACK_BYTES = 1 << 20;
@@ -96,10 +107,6 @@ final class BackupCheck {
   /** A manifest {@linkplain BackupState#adopted from elsewhere} that this check verifies. */
   private final Optional<Instant> adopted;
 
-  /** The {@linkplain BackupState#earlierLock earlier lock} of an upload from before this check. */
-  private final Optional<Instant> earlierLock;
-
-  private final long beganNanos = System.nanoTime();
   private final PackSizes damaged = new PackSizes();
 
   /** The large tables of this check, whose scratch files are freed at its end. */
@@ -114,6 +121,13 @@ final class BackupCheck {
   /** The start of this check, or of the interrupted check that it continues. */
   private Instant began;
 
+  /** Has the present time, whereas {@code now} is the time at which this check was started. */
+  private volatile InstantSource clock;
+
+  /** See {@link TimeLimitedProvider}. */
+  private volatile Instant deadline = Instant.MAX;
+
+  private int dailyLockCount = DAILY_LOCK_COUNT;
   private boolean hasTriedLocks;
   private long versionCount;
   private long readBytes;
@@ -138,8 +152,13 @@ final class BackupCheck {
     last = state.checked(plan);
     reported = state.damage(plan);
     adopted = continuedAdoption(plan, state);
-    earlierLock = state.earlierLock(plan);
-    archive = new Archive(provider, state.cipher(), state.tier());
+    long beganNanos = System.nanoTime();
+    clock = () -> now.plusNanos(System.nanoTime() - beganNanos);
+    archive =
+        new Archive(
+            new TimeLimitedProvider(provider, () -> clock.instant().isBefore(deadline)),
+            state.cipher(),
+            state.tier());
   }
 
   private static Optional<Instant> continuedAdoption(BackupPlan plan, BackupState state)
@@ -153,7 +172,13 @@ final class BackupCheck {
    * was changed.
    */
   static boolean isDue(BackupPlan plan, BackupState state, Instant now) throws IOException {
-    return state.written(plan).completeUntil().isPresent() && isOutdated(plan, state, now);
+    var written = state.written(plan);
+    // The first upload of a large store can take longer than its first locks last.
+    boolean needsLocks =
+        plan.hasObjectLock()
+            && written.head().isPresent()
+            && plan.requested().plus(INTERVAL).isBefore(now);
+    return (written.completeUntil().isPresent() || needsLocks) && isOutdated(plan, state, now);
   }
 
   /** Returns true if a check is due, also for an archive that was never complete. */
@@ -190,6 +215,16 @@ final class BackupCheck {
     extendedKeep = keep;
   }
 
+  /** Replaces the clock, so that a test can let a check take days. */
+  void setClock(InstantSource other) {
+    clock = other;
+  }
+
+  /** Replaces the number of locks that are verified daily, so that a test needs few objects. */
+  void setDailyLockCount(int count) {
+    dailyLockCount = count;
+  }
+
   void pruneOnlyWith(PartialBackup.Permission needed) {
     permission = needed;
   }
@@ -208,6 +243,7 @@ final class BackupCheck {
       transcript.note("Continuing the check that began at " + began + ".");
     }
     markIfLocksHaveEnded(now);
+    setDeadlineBeforeExtension();
     try (liveBytes;
         damaged) {
       run(cursor.map(BackupState.Reading::readsAll).orElse(readsAll), cursor);
@@ -229,9 +265,24 @@ final class BackupCheck {
     }
   }
 
-  /** Returns the present time, whereas {@code now} is the time at which this check was started. */
-  private Instant currentTime() {
-    return now.plusNanos(System.nanoTime() - beganNanos);
+  /** Lets the check read until the next extension of locks is overdue, and at least for a time. */
+  private void setDeadline(BackupState.Locks locks, Duration minimum) {
+    if (plan.hasObjectLock()) {
+      var time = clock.instant();
+      var extended = Collections.min(List.of(locks.extended(), time));
+      deadline = Collections.max(List.of(extended.plus(EXTENSION_DEADLINE), time.plus(minimum)));
+    }
+  }
+
+  /** Leaves most of the time that the locks still last to their extension. */
+  private void setDeadlineBeforeExtension() throws IOException {
+    var left =
+        state
+            .firstLockEnd(plan)
+            .map(end -> Duration.between(clock.instant(), end).dividedBy(4))
+            .filter(time -> time.compareTo(INTERVAL) < 0)
+            .orElse(INTERVAL);
+    setDeadline(locksBefore(), Collections.max(List.of(left, MIN_READING_TIME)));
   }
 
   private PackSizes own(PackSizes table) {
@@ -262,9 +313,7 @@ final class BackupCheck {
     var head =
         own.isPresent()
             ? own.map(StoredManifest::manifest)
-            : new Chains(archive, manifests, (_, _) -> {})
-                .next(Instant.MIN)
-                .map(Chains.Step::manifest);
+            : otherHead(manifests, link.isPresent());
     var withheld =
         written
             .head()
@@ -294,9 +343,8 @@ final class BackupCheck {
     tables.add(kept.packs());
     var chains = new Chains(archive, manifests, (_, damage) -> transcript.problem(damage));
     boolean isExtended = extendedKeep.compareTo(plan.keep()) > 0 && !manifests.entries().isEmpty();
-    var verification = new LockVerification(archive, state, plan, locksBefore(), now);
     BackupState.Locks locks;
-    try {
+    try (var verification = new LockVerification(archive, state, plan, locksBefore(), now)) {
       // The plan's shorter retention may have pruned manifests of which a recovered index knows
       // nothing.
       kept.read(
@@ -309,7 +357,17 @@ final class BackupCheck {
           time -> readsAll || hasItsDay(time.toEpochMilli()),
           verification::expect);
       if (own.isPresent()) {
-        verification.verifyAll(head.get(), kept.packs(), transcript);
+        // An extension would conceal that a lock was missing.
+        boolean verifiesAll =
+            readsAll
+                || new LockExtension(archive, state, plan, packs)
+                    .isDue(locksBefore(), Optional.of(kept), now);
+        verification.verify(
+            head.get(),
+            kept.packs(),
+            verifiesAll ? Integer.MAX_VALUE : dailyLockCount,
+            this::isSuspected,
+            transcript);
       }
     } finally {
       // Planted objects can delay or fail any read, and must not let the locks run out. Only the
@@ -319,6 +377,7 @@ final class BackupCheck {
               ? extendLocks(packs, head.get().time(), Optional.of(kept))
               : extendLocksOfAllListed();
     }
+    setDeadline(locks, INTERVAL);
     // An intruder can withhold earlier records just during this check, to keep packs from being
     // read.
     boolean endsAdoption =
@@ -401,6 +460,24 @@ final class BackupCheck {
   }
 
   /**
+   * Returns the manifest from which a check begins if the provider returns none of this store.
+   *
+   * @param hasWritten true if this store has written here. It then needs nothing of a manifest
+   *     under a replaced root key, whose records may be forged to keep the check busy
+   */
+  private Optional<Manifest> otherHead(ManifestListing listing, boolean hasWritten)
+      throws IOException {
+    var tip = new Chains(archive, listing, (_, _) -> {}).next(Instant.MIN).map(Chains.Step::stored);
+    if (tip.filter(found -> found.keyVersion() < archive.cipher().newestVersion()).isPresent()) {
+      if (hasWritten) {
+        return Optional.empty();
+      }
+      archive.limitRecordsOf(tip.get().manifest());
+    }
+    return tip.map(StoredManifest::manifest);
+  }
+
+  /**
    * Compares the newest manifest of each chain with those that this store has sent. Returns false
    * if there is a second writer, which may need any pack.
    */
@@ -417,8 +494,8 @@ final class BackupCheck {
                     !kept.ownChains().contains(chain)
                         || (chain.tip().time().isAfter(head)
                             && newestSent.stream().allMatch(chain.tip().time()::isAfter)))
-            .map(chain -> chain.tip().manifest())
-            .filter(tip -> !sent.has(tip) && !sent.abandoned().contains(tip.time()))
+            .map(Chains.Chain::tip)
+            .filter(tip -> !sent.has(tip.link()) && !sent.abandoned().contains(tip.time()))
             .toList();
     if (state.isTakeOverRequested(plan)) {
       return rivals.isEmpty() && sent.role() == BackupState.Role.WRITER;
@@ -467,7 +544,7 @@ final class BackupCheck {
               new BackupState.Reading(
                   plan.access().url(),
                   began,
-                  currentTime(),
+                  clock.instant(),
                   readsAll,
                   pack,
                   readBytes,
@@ -633,17 +710,13 @@ final class BackupCheck {
       PackSizes packs, Instant head, Optional<KeptManifests> kept) {
     hasTriedLocks = true;
     try {
+      setDeadlineBeforeExtension();
       var locks =
           new LockExtension(archive, state, plan, packs).run(locksBefore(), head, kept, now);
       if (locks.end().isPresent()) {
         // Planted versions can delay an extension until the old locks have ended.
-        markIfLocksHaveEnded(currentTime());
-        state.setLocksEnd(plan, locks.end().get());
-        if (earlierLock.isPresent()
-            && !locks.equals(locksBefore())
-            && earlierLock.equals(state.earlierLock(plan))) {
-          state.forgetEarlierLock(plan);
-        }
+        markIfLocksHaveEnded(clock.instant());
+        state.setLocksEnd(plan, new BackupState.LocksEnd(locks.end().get(), locks.head()));
       }
       if (last.isPresent() && !last.get().locks().equals(locks)) {
         state.save(last.get().with(locks));

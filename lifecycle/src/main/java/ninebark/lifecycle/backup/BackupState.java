@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -42,8 +43,12 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   private static final Row<Sent> SENT = Row.of("backup/sent", Sent.class);
   private static final Row<String> TAKE_OVER = Row.of("backup/take-over", String.class);
   private static final Row<String> LONGER_LOCKS = Row.of("backup/longer-locks", String.class);
-  private static final Row<String> LOCKS_END = Row.of("backup/locks-end", String.class);
-  private static final Row<String> EARLIER_LOCK = Row.of("backup/earlier-lock", String.class);
+  private static final Row<LocksEnd> LOCKS_END = Row.of("backup/end-of-locks", LocksEnd.class);
+  private static final Row<UploadLocks> UPLOAD_LOCKS =
+      Row.of("backup/upload-locks", UploadLocks.class);
+  private static final Row<String> UNREADABLE_LOCKS =
+      Row.of("backup/unreadable-locks", String.class);
+  private static final Row<String> KEY_VERSION = Row.of("backup/key-version", String.class);
   private static final Row<String> ADOPTED = Row.of("backup/adopted", String.class);
   private static final Row<String> UNPROTECTED = Row.of("backup/unprotected", String.class);
   private static final Row<Damage> DAMAGE = Row.of("backup/damage", Damage.class);
@@ -65,6 +70,21 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
           ? Optional.empty()
           : Optional.of(extended.plus(keep).plus(BackupPlan.LOCK_MARGIN));
     }
+  }
+
+  /**
+   * The earliest end of some locks.
+   *
+   * @param head the newest manifest whose objects have these locks
+   */
+  record LocksEnd(Instant end, Instant head) {}
+
+  /**
+   * The locks with which manifests and their packs were uploaded, oldest first. The uploads of one
+   * day share an entry.
+   */
+  record UploadLocks(List<LocksEnd> days) {
+    private static final int MAX_DAYS = 100;
   }
 
   /**
@@ -173,7 +193,7 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
       List<Manifest.Link> manifests, Role role, Optional<Instant> rival, List<Instant> abandoned) {
     static final Sent NOTHING = new Sent(List.of(), Role.WRITER, Optional.empty(), List.of());
 
-    boolean has(Manifest manifest) {
+    boolean has(Manifest.Link manifest) {
       return manifests.stream().anyMatch(link -> link.matches(manifest));
     }
 
@@ -307,60 +327,96 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   }
 
   void setUnprotected(BackupPlan plan, boolean isUnprotected) throws IOException {
-    if (isUnprotected == isUnprotected(plan)) {
+    setFlag(UNPROTECTED, plan, isUnprotected);
+  }
+
+  /** Returns true if the provider has refused to show any lock to the last check. */
+  boolean areLocksUnreadable(BackupPlan plan) throws IOException {
+    return read(ofFolder(UNREADABLE_LOCKS, plan)).isPresent();
+  }
+
+  void setLocksUnreadable(BackupPlan plan, boolean areUnreadable) throws IOException {
+    setFlag(UNREADABLE_LOCKS, plan, areUnreadable);
+  }
+
+  private void setFlag(Row<String> flag, BackupPlan plan, boolean isSet) throws IOException {
+    var row = ofFolder(flag, plan);
+    if (isSet == read(row).isPresent()) {
       return;
     }
-    if (isUnprotected) {
-      write(ofFolder(UNPROTECTED, plan), plan.access().url());
+    if (isSet) {
+      write(row, plan.access().url());
     } else {
-      remove(ofFolder(UNPROTECTED, plan));
+      remove(row);
+    }
+  }
+
+  /** Returns the version of the root key with which this store has last written to the folder. */
+  Optional<Integer> keyVersion(BackupPlan plan) throws IOException {
+    return read(ofFolder(KEY_VERSION, plan)).map(Integer::valueOf);
+  }
+
+  void setKeyVersion(BackupPlan plan, int version) throws IOException {
+    if (!keyVersion(plan).equals(Optional.of(version))) {
+      write(ofFolder(KEY_VERSION, plan), Integer.toString(version));
     }
   }
 
   /**
-   * Records until when the objects of the newest manifest are locked. Unlike {@link Checked}, this
-   * is known before the first check, and also after the store has used another folder.
+   * Records until when the objects of a manifest are locked. Unlike {@link Checked}, this is known
+   * before the first check, and also after the store has used another folder.
    */
-  void setLocksEnd(BackupPlan plan, Instant end) throws IOException {
-    write(ofFolder(LOCKS_END, plan), end.toString());
+  void setLocksEnd(BackupPlan plan, LocksEnd locks) throws IOException {
+    write(ofFolder(LOCKS_END, plan), locks);
   }
 
-  private Optional<Instant> locksEnd(BackupPlan plan) throws IOException {
+  /** Returns the locks of the uploads that no extension has covered. */
+  private List<LocksEnd> unextendedLocks(BackupPlan plan) throws IOException {
+    var extended = read(ofFolder(LOCKS_END, plan)).map(LocksEnd::head).orElse(Instant.MIN);
+    return read(ofFolder(UPLOAD_LOCKS, plan)).map(UploadLocks::days).orElse(List.of()).stream()
+        .filter(day -> day.head.isAfter(extended))
+        .toList();
+  }
+
+  /**
+   * Records the locks of a manifest that is about to be uploaded, and of its packs. Only the writer
+   * changes this row, and an extension records the manifest that it has covered. So it does not
+   * matter how a round and an extension overlap.
+   */
+  void noteLock(BackupPlan plan, Manifest next, Instant end) throws IOException {
+    var days = new ArrayList<LocksEnd>();
+    for (var day : unextendedLocks(plan)) {
+      // Uploads after the predecessor have failed, so no extension will ever cover their names.
+      days.add(new LocksEnd(day.end, next.previous().filter(day.head::isAfter).orElse(day.head)));
+    }
+    var earliest = end;
+    if (!days.isEmpty()
+        && (days.size() >= UploadLocks.MAX_DAYS
+            || days.getLast().end.plus(Duration.ofDays(1)).isAfter(end))) {
+      earliest = Collections.min(List.of(end, days.removeLast().end));
+    }
+    days.add(new LocksEnd(earliest, next.time()));
+    write(ofFolder(UPLOAD_LOCKS, plan), new UploadLocks(days));
+  }
+
+  /**
+   * Returns the earliest end of a lock that the newest manifest relies on. The provider cannot show
+   * that a lock has run out, because an intruder can replace such an object with a locked copy.
+   */
+  Optional<Instant> firstLockEnd(BackupPlan plan) throws IOException {
     // Release 0.1.0 records its extensions only in the result of its check.
-    return Stream.concat(
-            read(ofFolder(LOCKS_END, plan)).map(Instant::parse).stream(),
-            checked(plan).flatMap(last -> last.locks().end()).stream())
-        .max(Comparator.naturalOrder());
+    var extended =
+        Stream.concat(
+                read(ofFolder(LOCKS_END, plan)).map(LocksEnd::end).stream(),
+                checked(plan).flatMap(last -> last.locks().end()).stream())
+            .max(Comparator.naturalOrder());
+    return Stream.concat(extended.stream(), unextendedLocks(plan).stream().map(LocksEnd::end))
+        .min(Comparator.naturalOrder());
   }
 
-  /**
-   * Returns the end of the earliest lock of an upload, if that is before the {@linkplain
-   * #setLocksEnd recorded end} and no extension has followed. That happens if the retention was
-   * shortened, or if a round began before the last extension and ended after it.
-   */
-  Optional<Instant> earlierLock(BackupPlan plan) throws IOException {
-    return read(ofFolder(EARLIER_LOCK, plan)).map(Instant::parse);
-  }
-
-  /** Records the lock of an upload if it is an {@linkplain #earlierLock earlier lock}. */
-  void noteLock(BackupPlan plan, Instant end) throws IOException {
-    if (locksEnd(plan).filter(end::isBefore).isPresent()
-        && earlierLock(plan).stream().allMatch(end::isBefore)) {
-      write(ofFolder(EARLIER_LOCK, plan), end.toString());
-    }
-  }
-
-  void forgetEarlierLock(BackupPlan plan) throws IOException {
-    remove(ofFolder(EARLIER_LOCK, plan));
-  }
-
-  /**
-   * Returns true if locks in the plan's folder have run out, and were not renewed since. The
-   * provider cannot show that, because an intruder can replace such an object with a locked copy.
-   */
+  /** Returns true if locks in the plan's folder have run out, and were not renewed since. */
   boolean haveLocksEnded(BackupPlan plan, Instant now) throws IOException {
-    return Stream.concat(locksEnd(plan).stream(), earlierLock(plan).stream())
-        .anyMatch(now::isAfter);
+    return firstLockEnd(plan).filter(now::isAfter).isPresent();
   }
 
   Optional<Damage> damage(BackupPlan plan) throws IOException {

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.units.Amounts;
 
@@ -13,6 +14,7 @@ import ninebark.storagenode.units.Amounts;
  * The state of the backup, for operators.
  *
  * @param completeUntil the backup has all changes before this time
+ * @param restorePoint the newest one, unless release 0.1.0 has written it
  * @param checked the last check without a problem
  * @param versionCount at the last check, like the next number
  * @param problems empty only if the backup is current, has no known damage and no second writer, is
@@ -25,6 +27,7 @@ public record BackupStatus(
     Instant requested,
     Optional<Instant> completeUntil,
     long delaySeconds,
+    Optional<RestorePointId> restorePoint,
     Optional<Instant> checked,
     long versionCount,
     long storedBytes,
@@ -92,6 +95,21 @@ public record BackupStatus(
               "has data that may not always have been locked, so Object Lock cannot protect it against a stolen key",
               "run 'ninebark backup stop', and start a backup in another folder"));
     }
+    if (plan.hasObjectLock() && state.areLocksUnreadable(plan)) {
+      problems.add(
+          new Problem(
+              "cannot verify its locks, because the provider refuses to show them",
+              "give the provider's access key the right s3:GetObjectRetention, and run 'ninebark backup check'"));
+    }
+    if (state
+        .keyVersion(plan)
+        .filter(version -> version < state.cipher().newestVersion())
+        .isPresent()) {
+      problems.add(
+          new Problem(
+              "has no restore point under the newest root key yet, so a restore could not distinguish its restore points from forgeries under the replaced key",
+              "wait for the next restore point, and do not stop the backup before that"));
+    }
     if (new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS)) {
       problems.add(
           new Problem(
@@ -149,6 +167,7 @@ public record BackupStatus(
         plan.requested(),
         completeUntil,
         Math.max(0, delay.toSeconds()),
+        state.head(plan).flatMap(RestorePointId::of),
         checked.flatMap(BackupState.Checked::passed),
         checked.map(BackupState.Checked::versionCount).orElse(0L),
         checked.map(BackupState.Checked::storedBytes).orElse(0L),

@@ -12,6 +12,7 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestSummary;
 import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.lifecycle.backup.BackupState.Role;
@@ -108,6 +109,7 @@ final class BackupWriter {
     private final BackupState.Written before;
     private final Instant now;
     private final Archive archive = new Archive(provider, state.cipher(), state.tier());
+    private final int keyVersion = state.cipher().newestVersion();
     private final OwnChain chain;
     private final List<Instant> abandoned = new ArrayList<>();
 
@@ -145,16 +147,21 @@ final class BackupWriter {
         noteRival(others.newest());
       }
       if (head.isPresent() && plan.hasObjectLock()) {
-        new LockVerification(archive, state, plan, BackupState.Locks.NONE, now)
-            .verifyNewest(head.get());
+        try (var verification =
+            new LockVerification(archive, state, plan, BackupState.Locks.NONE, now)) {
+          verification.verifyNewest(head.get());
+        }
       }
       boolean beginsChain = manifests().head().isEmpty();
       var manifest = writeChanges();
       // Not before the upload, because the next round may otherwise continue the old chain.
       if (beginsChain && plan.hasObjectLock()) {
-        state.setLocksEnd(plan, plan.lockedUntil(now).orElseThrow());
-        state.forgetEarlierLock(plan);
+        state.setLocksEnd(
+            plan, new BackupState.LocksEnd(plan.lockedUntil(now).orElseThrow(), manifest.time()));
         state.setUnprotected(plan, false);
+      }
+      if (!archive.isTier()) {
+        state.setKeyVersion(plan, keyVersion);
       }
       if (takesOver) {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
@@ -223,9 +230,11 @@ final class BackupWriter {
       var sent = state.sent(plan);
       return head.isPresent()
           && sent.role() == Role.WRITER
-          && !sent.has(head.get().manifest())
+          && !sent.has(head.get().manifest().link())
           && !others.successors().isEmpty()
-          && others.successors().stream().allMatch(this::hasNewestKey)
+          && others.successors().stream()
+              .map(StoredManifest::keyVersion)
+              .allMatch(this::isNewestKey)
           && others.successors().stream()
               .map(StoredManifest::manifest)
               .allMatch(
@@ -235,13 +244,13 @@ final class BackupWriter {
     }
 
     /**
-     * Returns false if the holder of a replaced root key could have written a manifest. The store
+     * Returns false for a replaced root key, whose holder could have written a manifest. The store
      * must not continue such a manifest unless it has sent it, because the successor would inherit
      * its catalog, and vouch for it with the newest key. A scan would not notice forged bytes,
      * since it compares only the metadata of versions.
      */
-    private boolean hasNewestKey(StoredManifest stored) {
-      return stored.keyVersion() == state.cipher().newestVersion();
+    private boolean isNewestKey(int version) {
+      return version == state.cipher().newestVersion();
     }
 
     /** Returns a time up to which this store is known to have written to the folder. */
@@ -260,20 +269,21 @@ final class BackupWriter {
       var sent = state.sent(plan);
       var tips = chain.tips();
       var lastWritten = lastWritten();
-      var base =
+      var ahead =
           tips.stream()
               .filter(tip -> isBehind || head.isEmpty())
-              .filter(tip -> tip.manifest().store().equals(source.store()))
-              .filter(tip -> !sent.has(tip.manifest()))
-              .filter(this::hasNewestKey)
+              .filter(tip -> tip.store().equals(source.store()))
+              .filter(tip -> !sent.has(tip.link()))
+              .filter(tip -> isNewestKey(tip.keyVersion()))
               .filter(
                   tip ->
                       !plan.hasObjectLock() || lastWritten.stream().allMatch(tip.time()::isAfter))
-              .findFirst()
-              .or(() -> head);
+              .findFirst();
+      var base = ahead.isPresent() ? Optional.of(archive.manifests().read(ahead.get())) : head;
+      var kept = base.map(ManifestSummary::of);
       tips.stream()
-          .filter(tip -> !base.equals(Optional.of(tip)))
-          .map(StoredManifest::time)
+          .filter(tip -> !kept.equals(Optional.of(tip)))
+          .map(ManifestSummary::time)
           .forEach(abandoned::add);
       return base;
     }
@@ -295,15 +305,17 @@ final class BackupWriter {
       abandoned.add(lost);
       var older =
           chain.tips().stream()
-              .filter(tip -> tip.manifest().store().equals(source.store()))
-              .filter(this::hasNewestKey)
+              .filter(tip -> tip.store().equals(source.store()))
+              .filter(tip -> isNewestKey(tip.keyVersion()))
               .filter(tip -> tip.time().isBefore(lost))
               .toList();
       if (plan.hasObjectLock()) {
         older.forEach(tip -> abandoned.add(tip.time()));
         return Optional.empty();
       }
-      return older.stream().findFirst();
+      return older.isEmpty()
+          ? Optional.empty()
+          : Optional.of(archive.manifests().read(older.getFirst()));
     }
 
     private void leave(Optional<StoredManifest> head, OwnChain.Others others, boolean wasTakenOver)
@@ -311,7 +323,13 @@ final class BackupWriter {
       var sent = state.sent(plan);
       var rival = others.newest().or(sent::rival);
       state.save(plan, sent.with(Role.LEAVING, rival));
-      var successor = others.successors().stream().findFirst();
+      // Without a head, the notice borrows the settings of a successor. The store may later
+      // continue
+      // its notice, and must not vouch for what a replaced root key has forged.
+      var successor =
+          others.successors().stream()
+              .filter(other -> head.isPresent() || isNewestKey(other.keyVersion()))
+              .findFirst();
       if (successor.isPresent() && !wasTakenOver) {
         var notice =
             new ManifestWriter(
@@ -371,9 +389,6 @@ final class BackupWriter {
         throws IOException {
       if (!archive.isTier() && !plan.hasObjectLock()) {
         state.setUnprotected(plan, true);
-      } else if (plan.hasObjectLock() && base.isEmpty() && lastWritten().isEmpty()) {
-        // The first manifest may arrive although its round fails.
-        state.setLocksEnd(plan, plan.lockedUntil(now).orElseThrow());
       }
       var manifest = base.map(StoredManifest::manifest);
       // Another gateway may have continued the backup meanwhile.
@@ -412,17 +427,17 @@ final class BackupWriter {
     }
 
     /** Compares again, because uploading the packs may have taken hours. */
-    private void beforeUpload(Manifest next, int keyVersion) throws IOException {
+    private void beforeUpload(Manifest next, int baseKey) throws IOException {
       var known =
           Stream.concat(next.previous().stream(), abandoned.stream())
               .max(Comparator.naturalOrder());
-      var others = chain.after(known, keyVersion);
+      var others = chain.after(known, baseKey);
       if (!others.successors().isEmpty()) {
         throw new IOException("another writer has just continued the archive");
       }
       noteRival(others.newest());
       if (plan.hasObjectLock()) {
-        state.noteLock(plan, plan.lockedUntil(now).orElseThrow());
+        state.noteLock(plan, next, plan.lockedUntil(now).orElseThrow());
       }
       chain.record(next, abandoned);
     }

@@ -40,6 +40,7 @@ final class KeptManifests {
   private final PackSizes minLengths = new PackSizes();
   private final NavigableMap<Instant, Duration> retentions = new TreeMap<>();
   private final List<Chains.Chain> ownChains = new ArrayList<>();
+  private final List<Chains.Chain> headChains = new ArrayList<>();
   private final List<Manifest.Link> withForgeablePacks = new ArrayList<>();
   private final List<Manifest.Link> withoutPredecessor = new ArrayList<>();
   private final Predicate<StripeId> needsDigests;
@@ -94,9 +95,16 @@ final class KeptManifests {
             .filter(chains.found()::contains)
             .forEach(ownChains::add);
       }
-      if (time.equals(head.time())) {
+      if (manifest.equals(head)) {
         ownChains.addAll(step.get().chains());
-      } else if (mayBeForged(step.get(), chains)) {
+        headChains.addAll(step.get().chains());
+      } else if (time.equals(head.time())) {
+        isIntact = false;
+        transcript.problem(
+            "%s: has a second manifest, which this store did not write (%s). The check ends here, and nothing is pruned"
+                .formatted(ArchiveFormat.name(time), time));
+        break;
+      } else if (mayBeForged(step.get())) {
         // Its records may be malformed, and its times may make real manifests look expired.
         isIntact = false;
         // Another chain may be that of a lost store, whose folder this store has taken over.
@@ -143,9 +151,14 @@ final class KeptManifests {
     isRead = true;
   }
 
-  private static boolean mayBeForged(Chains.Step step, Chains chains) {
-    return step.stored().keyVersion() < chains.trustedKeyVersion()
-        && step.chains().stream().noneMatch(Chains.Chain::isVerified);
+  /** Returns true unless links lead to a manifest from the head or from the newest root key. */
+  private boolean mayBeForged(Chains.Step step) {
+    int newestKey = archive.cipher().newestVersion();
+    return step.stored().keyVersion() < newestKey
+        && step.chains().stream()
+            .filter(Chains.Chain::isVerified)
+            .noneMatch(
+                chain -> headChains.contains(chain) || chain.tip().keyVersion() == newestKey);
   }
 
   /** Returns the chains that have the head, and those behind a lost manifest. */

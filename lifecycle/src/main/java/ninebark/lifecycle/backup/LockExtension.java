@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -45,26 +46,12 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
     if (!plan.hasObjectLock()) {
       return BackupState.Locks.NONE;
     }
-    var intact = kept.filter(KeptManifests::isIntact);
-    var retentions = kept.map(KeptManifests::retentions).orElse(Collections.emptyNavigableMap());
-    // The retention in a manifest does not show that it has a lock at all: it may have been copied
-    // here, or written before the bucket had Object Lock.
-    var moments =
-        isShort(last.keep())
-            ? retentions.keySet()
-            : retentions.tailMap(last.head(), false).entrySet().stream()
-                .filter(moment -> isShort(moment.getValue()))
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
-    // Behind an older cursor, which a lasting failure leaves, the locks need another extension.
-    var interrupted =
-        state.locking(plan).filter(found -> found.began().plus(INTERVAL).isAfter(now));
-    if (moments.isEmpty()
-        && interrupted.isEmpty()
-        && last.keep().equals(plan.keep())
-        && Duration.between(last.extended(), now).abs().compareTo(INTERVAL) < 0) {
+    if (!isDue(last, kept, now)) {
       return last;
     }
+    var intact = kept.filter(KeptManifests::isIntact);
+    var moments = shortMoments(last, kept);
+    var interrupted = interrupted(now);
     // After the margin, a manifest may have needed packs whose locks end within its retention.
     boolean isLate = last.extended().plus(BackupPlan.LOCK_MARGIN).isBefore(now);
     boolean needsAll = !moments.isEmpty() || isShort(last.keep()) || isLate;
@@ -133,6 +120,33 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
     }
     state.endLocking();
     return new BackupState.Locks(start.began(), head, plan.keep());
+  }
+
+  /** Returns true if {@link #run} would extend locks. */
+  boolean isDue(BackupState.Locks last, Optional<KeptManifests> kept, Instant now)
+      throws IOException {
+    return !shortMoments(last, kept).isEmpty()
+        || interrupted(now).isPresent()
+        || !last.keep().equals(plan.keep())
+        || Duration.between(last.extended(), now).abs().compareTo(INTERVAL) >= 0;
+  }
+
+  /** Returns the manifests whose locks may be too short for the current retention. */
+  private Set<Instant> shortMoments(BackupState.Locks last, Optional<KeptManifests> kept) {
+    var retentions = kept.map(KeptManifests::retentions).orElse(Collections.emptyNavigableMap());
+    // The retention in a manifest does not show that it has a lock at all: it may have been copied
+    // here, or written before the bucket had Object Lock.
+    return isShort(last.keep())
+        ? retentions.keySet()
+        : retentions.tailMap(last.head(), false).entrySet().stream()
+            .filter(moment -> isShort(moment.getValue()))
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+  }
+
+  private Optional<BackupState.Locking> interrupted(Instant now) throws IOException {
+    // Behind an older cursor, which a lasting failure leaves, the locks need another extension.
+    return state.locking(plan).filter(found -> found.began().plus(INTERVAL).isAfter(now));
   }
 
   /** The newest manifest must outlast any time in which the store cannot write a successor. */

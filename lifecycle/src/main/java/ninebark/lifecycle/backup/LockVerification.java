@@ -3,16 +3,13 @@ package ninebark.lifecycle.backup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
 import ninebark.lifecycle.archive.Archive;
-import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
@@ -32,9 +29,13 @@ import ninebark.storagenode.units.Amounts;
  * only its own restore points within the retention. A name counts as locked if any of its versions
  * is, because the others may have been planted, which the check reports anyway.
  *
+ * <p>Each version costs a request, so a large backup is verified completely only before each
+ * extension, and in part on the other days. All tables are {@link PackSizes}, which keep only their
+ * first entries in the heap.
+ *
  * <p>Threads: one.
  */
-final class LockVerification {
+final class LockVerification implements AutoCloseable {
   /** Allows for the clocks of other gateways, and for a round that began before an extension. */
   private static final Duration TOLERANCE = Duration.ofDays(1);
 
@@ -53,8 +54,11 @@ final class LockVerification {
   private final BackupState.Locks extension;
   private final Instant now;
 
-  /** The earliest end of the locks of each manifest and its new packs, by the manifest's time. */
-  private final Map<Instant, Instant> expected = new HashMap<>();
+  /**
+   * The earliest end of the locks of each {@linkplain #idOf manifest} and its new packs, in epoch
+   * seconds.
+   */
+  private final PackSizes expected = new PackSizes();
 
   private Optional<Manifest> oldest = Optional.empty();
   private Duration shortestKeep;
@@ -89,10 +93,15 @@ final class LockVerification {
     // At feature level 1, a manifest has only its name, which may have been ahead of the clock.
     boolean hasClock = manifest.lineage().isPresent();
     if (end.isAfter(now) && (hasClock || !manifest.time().isAfter(now))) {
-      expected.put(
-          manifest.time(), hasClock ? end.plus(BackupPlan.LOCK_MARGIN).minus(TOLERANCE) : end);
+      var lockEnd = hasClock ? end.plus(BackupPlan.LOCK_MARGIN).minus(TOLERANCE) : end;
+      expected.put(idOf(manifest.time()), lockEnd.getEpochSecond());
       oldest = Optional.of(manifest);
     }
+  }
+
+  /** Returns the key of a manifest in a table that was made for packs. */
+  private static StripeId idOf(Instant manifest) {
+    return new StripeId(manifest.toEpochMilli(), 0);
   }
 
   /**
@@ -101,16 +110,15 @@ final class LockVerification {
    */
   void verifyNewest(StoredManifest head) throws IOException {
     expect(head.manifest());
-    if (expected.isEmpty() || state.isUnprotected(plan)) {
+    var end = expected.find(idOf(head.time()));
+    if (end.isEmpty() || state.isUnprotected(plan)) {
       return;
     }
-    try (var survey = new Survey()) {
+    try (var survey = new Survey(Optional.of(head.time().minusMillis(1)))) {
       var name = archive.manifests().namesOf(head).getFirst();
-      if (survey.stateOf(name, Optional.empty(), expected.get(head.time())) == UNLOCKED) {
+      if (survey.stateOf(name, Optional.empty(), end.getAsLong()) == UNLOCKED) {
         // The current version may have been planted.
-        survey.run(
-            Optional.of(head.time().minusMillis(1)),
-            Map.of(head.time(), expected.get(head.time())));
+        survey.run();
       }
     } catch (IOException failure) {
       if (Thread.currentThread().isInterrupted()) {
@@ -121,21 +129,30 @@ final class LockVerification {
 
   /**
    * Verifies the locks of the newest manifest, of the {@linkplain #expect expected} manifests, and
-   * of their packs, with one request for each version. This must precede an extension, which would
-   * conceal that a lock was missing.
+   * of their packs, with one request for each version.
    *
    * @param needed the packs of the kept manifests of all chains
+   * @param maxCount if there are more objects, about so many are verified, and each day others
+   * @param isSuspected selects packs that are verified in any case
    */
-  void verifyAll(Manifest head, PackSizes needed, Transcript transcript) throws IOException {
+  void verify(
+      Manifest head,
+      PackSizes needed,
+      int maxCount,
+      Predicate<StripeId> isSuspected,
+      Transcript transcript)
+      throws IOException {
     if (!plan.hasObjectLock()) {
       return;
     }
     boolean wasMarked = state.isUnprotected(plan);
-    try (var survey = new Survey()) {
+    try (var survey = new Survey(Optional.empty())) {
       addPacks(head, needed, survey.packEnds);
-      var manifestEnds = new HashMap<>(expected);
-      manifestEnds.putIfAbsent(head.time(), now);
-      survey.run(Optional.empty(), manifestEnds);
+      int dayCount = (int) Math.ceilDiv(survey.packEnds.count() + 2L * expected.count(), maxCount);
+      keepToday(survey.packEnds, dayCount, isSuspected);
+      keepToday(expected, dayCount, idOf(head.time())::equals);
+      expected.merge(idOf(head.time()), now.getEpochSecond(), Math::max);
+      survey.run();
       survey.report(wasMarked, transcript);
     } catch (IOException failure) {
       if (Thread.currentThread().isInterrupted()) {
@@ -145,12 +162,23 @@ final class LockVerification {
     }
   }
 
+  /** Spreads the entries of a table evenly over so many days, and removes those of other days. */
+  private void keepToday(PackSizes table, int dayCount, Predicate<StripeId> isKept) {
+    long today = ChronoUnit.DAYS.between(Instant.EPOCH, now);
+    for (var id : table) {
+      if (dayCount > 1
+          && !isKept.test(id)
+          && new SplittableRandom(id.createdMillis() ^ id.serial()).nextInt(dayCount)
+              != Math.floorMod(today, dayCount)) {
+        table.remove(id);
+      }
+    }
+  }
+
   /** Adds each pack that must be locked, with the earliest end of its lock in epoch seconds. */
   private void addPacks(Manifest head, PackSizes needed, PackSizes ends) throws IOException {
     for (var pack : needed) {
-      if (expected.containsKey(pack.created())) {
-        ends.put(pack, expected.get(pack.created()).getEpochSecond());
-      }
+      expected.find(idOf(pack.created())).ifPresent(end -> ends.put(pack, end));
     }
     if (oldest.filter(manifest -> !manifest.equals(head)).isPresent()) {
       try (var inherited = archive.packsOf(oldest.get())) {
@@ -173,59 +201,83 @@ final class LockVerification {
     }
   }
 
+  @Override
+  public void close() throws IOException {
+    expected.close();
+  }
+
+  /** Receives a version, with an id for its name and the expected end of its lock. */
+  private interface VersionVisitor {
+    void visit(StripeId id, Provider.Listed object, long endSeconds) throws IOException;
+  }
+
   /** The parallel requests of one verification, and their results, which its monitor guards. */
   private final class Survey implements AutoCloseable {
+    private final Optional<Instant> after;
     private final PackSizes packEnds = new PackSizes();
-    private final PackSizes packStates = new PackSizes();
-    private final Map<String, Long> manifestStates = new HashMap<>();
+    private final PackSizes states = new PackSizes();
 
-    /** The packs and manifests of which at least one version needs a lock. */
-    private final PackSizes packsToLock = new PackSizes();
+    /** The names of which at least one version needs a lock. */
+    private final PackSizes toLock = new PackSizes();
 
-    private final Set<String> manifestsToLock = new HashSet<>();
     private Optional<IOException> readFailure = Optional.empty();
     private Optional<IOException> lockFailure = Optional.empty();
+    private Optional<String> firstUnlocked = Optional.empty();
+    private long unlistedCount;
     private int failureCount;
     private boolean hasAnswer;
 
     /**
      * @param after only later manifests are listed
      */
-    void run(Optional<Instant> after, Map<Instant, Instant> manifestEnds) throws IOException {
-      try (var requests = new ParallelRequests(ParallelRequests.SMALL);
-          var pending = new PackSizes()) {
+    Survey(Optional<Instant> after) {
+      this.after = after;
+    }
+
+    void run() throws IOException {
+      try (var requests = new ParallelRequests(ParallelRequests.SMALL)) {
+        unlistedCount =
+            forEachVersion(
+                (id, object, end) ->
+                    requests.start(() -> add(id, stateOf(object.name(), object.version(), end))));
+        requests.await();
+        // The mark comes first, because the new locks remove the evidence.
+        if (countOf(UNLOCKED) > 0) {
+          state.setUnprotected(plan, true);
+        }
+        if (toLock.count() > 0) {
+          lockAgain(requests);
+        }
+      }
+    }
+
+    /** Visits the versions to verify, and returns the number of objects that are not listed. */
+    private long forEachVersion(VersionVisitor visitor) throws IOException {
+      try (var pendingManifests = new PackSizes();
+          var pendingPacks = new PackSizes()) {
+        expected.forEach(manifest -> pendingManifests.put(manifest, 0));
+        packEnds.forEach(pack -> pendingPacks.put(pack, 0));
         archive
             .manifests()
             .forEach(
                 after,
                 (time, object) -> {
-                  if (manifestEnds.containsKey(time)
-                      && archive.manifests().isAuthentic(time, object.name())) {
-                    var end = manifestEnds.get(time);
-                    requests.start(() -> add(object.name(), stateOf(object, end)));
+                  var end = expected.find(idOf(time));
+                  if (end.isPresent() && archive.manifests().isAuthentic(time, object.name())) {
+                    pendingManifests.remove(idOf(time));
+                    // Each copy of a manifest has a lock of its own.
+                    var copy = new StripeId(time.toEpochMilli(), object.name().hashCode());
+                    visitor.visit(copy, object, end.getAsLong());
                   }
                 });
-        packEnds.forEach(pack -> pending.put(pack, 0));
         archive.forEachPending(
-            pending,
-            (pack, object) -> {
-              var end = Instant.ofEpochSecond(packEnds.find(pack).orElseThrow());
-              requests.start(() -> add(pack, stateOf(object, end)));
-            });
-        requests.await();
-        // The mark comes first, because the new locks remove the evidence.
-        if (namesIn(UNLOCKED).findAny().isPresent()) {
-          state.setUnprotected(plan, true);
-        }
-        lockAgain(after, requests);
+            pendingPacks,
+            (pack, object) -> visitor.visit(pack, object, packEnds.find(pack).orElseThrow()));
+        return (long) pendingManifests.count() + pendingPacks.count();
       }
     }
 
-    private long stateOf(Provider.Listed object, Instant end) throws IOException {
-      return stateOf(object.name(), object.version(), end);
-    }
-
-    long stateOf(String name, Optional<String> version, Instant end) throws IOException {
+    long stateOf(String name, Optional<String> version, long endSeconds) throws IOException {
       synchronized (this) {
         if (failureCount >= MAX_FAILURES) {
           return UNKNOWN;
@@ -237,7 +289,7 @@ final class LockVerification {
           hasAnswer = true;
         }
         // A provider keeps only whole seconds.
-        return until.filter(found -> found.getEpochSecond() >= end.getEpochSecond()).isPresent()
+        return until.filter(found -> found.getEpochSecond() >= endSeconds).isPresent()
             ? LOCKED
             : UNLOCKED;
       } catch (IOException failure) {
@@ -252,42 +304,29 @@ final class LockVerification {
       }
     }
 
-    private synchronized void add(String manifest, long found) {
-      manifestStates.merge(manifest, found, Math::max);
+    private synchronized void add(StripeId id, long found) {
+      states.merge(id, found, Math::max);
       if (found == UNLOCKED) {
-        manifestsToLock.add(manifest);
+        toLock.put(id, 0);
       }
     }
 
-    private synchronized void add(StripeId pack, long found) {
-      packStates.merge(pack, found, Math::max);
-      if (found == UNLOCKED) {
-        packsToLock.put(pack, 0);
-      }
-    }
-
-    private Stream<String> namesIn(long wanted) {
-      return Stream.concat(
-          manifestStates.keySet().stream().filter(name -> manifestStates.get(name) == wanted),
-          packStates.stream()
-              .filter(pack -> packStates.find(pack).orElseThrow() == wanted)
-              .map(ArchiveFormat::name));
+    private long countOf(long wanted) {
+      return states.stream().filter(id -> states.find(id).orElseThrow() == wanted).count();
     }
 
     /** Locks all versions of a name, for the same reason as a {@link LockExtension}. */
-    private void lockAgain(Optional<Instant> after, ParallelRequests requests) throws IOException {
-      if (!manifestsToLock.isEmpty()) {
-        archive
-            .manifests()
-            .forEach(
-                after,
-                (_, object) -> {
-                  if (manifestsToLock.contains(object.name())) {
-                    requests.start(() -> lock(object));
+    private void lockAgain(ParallelRequests requests) throws IOException {
+      long _ =
+          forEachVersion(
+              (id, object, _) -> {
+                if (toLock.contains(id)) {
+                  if (firstUnlocked.isEmpty() && states.find(id).orElseThrow() == UNLOCKED) {
+                    firstUnlocked = Optional.of(object.name());
                   }
-                });
-      }
-      archive.forEachPending(packsToLock, (_, object) -> requests.start(() -> lock(object)));
+                  requests.start(() -> lock(object));
+                }
+              });
       requests.await();
     }
 
@@ -307,12 +346,14 @@ final class LockVerification {
     /**
      * @param wasMarked true if the status already warns, so that missing locks are no new problem
      */
-    void report(boolean wasMarked, Transcript transcript) {
-      var unlocked = namesIn(UNLOCKED).findFirst();
-      if (unlocked.isPresent()) {
+    void report(boolean wasMarked, Transcript transcript) throws IOException {
+      long unlockedCount = countOf(UNLOCKED);
+      if (unlockedCount > 0) {
         var finding =
-            "%s had no lock, or a lock that ends too early, for example %s. The store locks such objects again."
-                .formatted(Amounts.count(namesIn(UNLOCKED).count(), "object"), unlocked.get());
+            "%s had no lock, or a lock that ends too early%s. The store locks such objects again."
+                .formatted(
+                    Amounts.count(unlockedCount, "object"),
+                    firstUnlocked.map(", for example "::concat).orElse(""));
         if (wasMarked) {
           transcript.note(finding);
         } else {
@@ -322,26 +363,31 @@ final class LockVerification {
       }
       lockFailure.ifPresent(
           failure -> transcript.problem("locks were not set again: " + Failures.describe(failure)));
-      long unknownCount = namesIn(UNKNOWN).count();
+      boolean lacksRight =
+          !hasAnswer && readFailure.filter(ReadRefusedException.class::isInstance).isPresent();
+      state.setLocksUnreadable(plan, lacksRight);
+      long unknownCount = countOf(UNKNOWN);
       if (unknownCount > 0) {
-        var reason = readFailure.orElseThrow();
-        if (!hasAnswer && reason instanceof ReadRefusedException) {
-          transcript.note(
-              "The locks cannot be verified, which needs the right s3:GetObjectRetention: "
-                  + Failures.describe(reason));
-        } else {
-          transcript.problem(
-              "the locks of %s could not be verified: %s"
-                  .formatted(Amounts.count(unknownCount, "object"), Failures.describe(reason)));
-        }
+        transcript.problem(
+            "the locks of %s could not be verified%s: %s"
+                .formatted(
+                    Amounts.count(unknownCount, "object"),
+                    lacksRight ? ", which needs the right s3:GetObjectRetention" : "",
+                    Failures.describe(readFailure.orElseThrow())));
+      }
+      // An intruder can hide a folder just while it is listed.
+      if (unlistedCount > 0) {
+        transcript.problem(
+            "the locks of %s could not be verified, because the provider does not list them"
+                .formatted(Amounts.count(unlistedCount, "object")));
       }
     }
 
     @Override
     public void close() throws IOException {
       try (packEnds;
-          packStates) {
-        packsToLock.close();
+          states) {
+        toLock.close();
       }
     }
   }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.ManifestSummary;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.ReadRefusedException;
@@ -95,14 +96,24 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
               : Optional.<StoredManifest>empty();
       boolean isOwn =
           found.isPresent()
-              ? sent.has(found.get().manifest())
+              ? sent.has(found.get().manifest().link())
               : sent.manifests().stream().anyMatch(link -> link.time().equals(time));
       if (!isOwn && !sent.abandoned().contains(time)) {
         newest = newest.or(() -> Optional.of(time));
-        found.filter(other -> continues(other.manifest(), head)).ifPresent(successors::add);
+        // Forged manifests may be very large, and one of them is enough to stop the writer.
+        found
+            .filter(other -> continues(other.manifest(), head))
+            .filter(
+                other ->
+                    !hasReplacedKey(other) || successors.stream().noneMatch(this::hasReplacedKey))
+            .ifPresent(successors::add);
       }
     }
     return new Others(newest, successors, !listing.foreign().isEmpty());
+  }
+
+  private boolean hasReplacedKey(StoredManifest stored) {
+    return stored.keyVersion() < archive.cipher().newestVersion();
   }
 
   private Optional<StoredManifest> read(Instant time, int keyVersion) throws IOException {
@@ -131,7 +142,7 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
   }
 
   /** Returns the newest manifests of the chains that are not abandoned, the newest first. */
-  List<StoredManifest> tips() throws IOException {
+  List<ManifestSummary> tips() throws IOException {
     var chains = new Chains(archive, archive.manifests().list(), (_, _) -> {});
     boolean hasMore = true;
     while (hasMore && !chains.hasFoundAll()) {

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.storagenode.provider.ProviderAccess;
 
 /**
@@ -23,11 +24,11 @@ public record RecoveryRequest(
     Map<String, ProviderAccess> tiers,
     Optional<Instant> moment,
     List<String> rootKey,
-    List<Instant> restorePoints,
+    List<RestorePointId> restorePoints,
     boolean skipsTierData) {
   /** Returns the request with one more choice. */
-  public RecoveryRequest withRestorePoint(Instant time) {
-    var all = Stream.concat(restorePoints.stream(), Stream.of(time)).toList();
+  public RecoveryRequest withRestorePoint(RestorePointId id) {
+    var all = Stream.concat(restorePoints.stream(), Stream.of(id)).toList();
     return new RecoveryRequest(backup, tiers, moment, rootKey, all, skipsTierData);
   }
 

@@ -46,8 +46,8 @@ public record RestoreRequest(
             from,
             scope
                 .restorePoint()
-                .or(scope::moment)
-                .map(Instant::toString)
+                .map(Object::toString)
+                .or(() -> scope.moment().map(Instant::toString))
                 .orElse("its newest moment"),
             (overwrites ? " with --overwrite" : "") + (takesOver ? " with --take-over" : ""));
   }

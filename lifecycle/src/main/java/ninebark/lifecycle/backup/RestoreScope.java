@@ -9,6 +9,7 @@ import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.BucketProgress;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.archive.StoreSettings;
 import ninebark.storagenode.units.Amounts;
@@ -18,20 +19,19 @@ import ninebark.storagenode.units.Amounts;
  *
  * @param moment empty for the newest one
  * @param bucket empty for the whole store
- * @param restorePoint the time of the restore point that the operator has chosen; it overrides the
- *     moment
+ * @param restorePoint the restore point that the operator has chosen; it overrides the moment
  */
 public record RestoreScope(
     Optional<Instant> moment,
     Optional<String> bucket,
     String prefix,
-    Optional<Instant> restorePoint) {
+    Optional<RestorePointId> restorePoint) {
   public RestoreScope(Optional<Instant> moment, Optional<String> bucket, String prefix) {
     this(moment, bucket, prefix, Optional.empty());
   }
 
-  public RestoreScope withRestorePoint(Instant time) {
-    return new RestoreScope(moment, bucket, prefix, Optional.of(time));
+  public RestoreScope withRestorePoint(RestorePointId id) {
+    return new RestoreScope(moment, bucket, prefix, Optional.of(id));
   }
 
   /**
@@ -46,7 +46,10 @@ public record RestoreScope(
       Consumer<String> notes,
       Consumer<String> problems)
       throws IOException {
-    var found = new RestorePointSearch(archive, moment, restorePoint, own).run();
+    var found =
+        restorePoint.isPresent()
+            ? RestorePointSearch.readChosen(archive, restorePoint.get())
+            : new RestorePointSearch(archive, moment, own).run();
     found.notes().forEach(notes);
     found.problems().forEach(problems);
     if (found.manifest().waitingCount() > 0) {

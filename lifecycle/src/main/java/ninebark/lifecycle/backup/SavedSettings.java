@@ -80,17 +80,27 @@ record SavedSettings(
     }
   }
 
-  /** Returns intact settings of the store's other restore points, the newest first. */
+  /**
+   * Returns intact settings of the store's other restore points, the newest first. The newest root
+   * key or the given manifest must lead to them, because any others may be forged.
+   */
   private static List<StoreSettings> others(Archive archive, Manifest manifest) throws IOException {
     var found = new ArrayList<StoreSettings>();
     var tried = new HashSet<List<PackRange>>(Set.of(manifest.settings()));
+    var ownChains = new HashSet<Chains.Chain>();
+    int newestKey = archive.cipher().newestVersion();
     var chains = new Chains(archive, archive.manifests().list(), (_, _) -> {});
     for (var step = chains.next(Instant.MIN);
         step.isPresent() && tried.size() <= MAX_OTHER_RECORDS;
         step = chains.next(Instant.MIN)) {
       var other = step.get().manifest();
+      if (other.equals(manifest)) {
+        ownChains.addAll(step.get().chains());
+      }
       if (other.store().equals(manifest.store())
-          && step.get().chains().stream().anyMatch(Chains.Chain::isVerified)
+          && step.get().chains().stream()
+              .filter(Chains.Chain::isVerified)
+              .anyMatch(chain -> chain.tip().keyVersion() == newestKey || ownChains.contains(chain))
           && tried.add(other.settings())) {
         try {
           found.add(archive.settings(other));

@@ -1,7 +1,6 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,7 +34,6 @@ final class StoreRecovery implements AutoCloseable {
   private final Transcript transcript;
   private final List<Provider> connections = new ArrayList<>();
   private final List<StoreRestore> restores = new ArrayList<>();
-  private final List<Instant> openChoices;
 
   StoreRecovery(
       RestoreTarget target,
@@ -46,7 +44,6 @@ final class StoreRecovery implements AutoCloseable {
     this.providers = providers;
     this.request = request;
     this.transcript = transcript;
-    openChoices = new ArrayList<>(request.restorePoints());
   }
 
   void run() throws IOException, InterruptedException {
@@ -85,11 +82,11 @@ final class StoreRecovery implements AutoCloseable {
         tier.getValue().run(copies);
       }
     }
-    for (var time : request.restorePoints()) {
-      if (restores.stream().noneMatch(restore -> restore.hasUsed(time))) {
+    for (var id : request.restorePoints()) {
+      if (restores.stream().noneMatch(restore -> restore.hasUsed(id))) {
         transcript.problem(
             "--restore-point %s: was not used, because the option only answers a question of the command. To recover an earlier state, use --at with a new store"
-                .formatted(time));
+                .formatted(id));
       }
     }
     hold.setUnfinished(transcript.problemCount() > 0);
@@ -123,7 +120,7 @@ final class StoreRecovery implements AutoCloseable {
     connections.add(providers.connect(from));
     var restore =
         new StoreRestore(target, request.restoreOf(from, tier), connections.getLast(), transcript);
-    restore.setChoices(openChoices);
+    restore.setChoices(request.restorePoints());
     restores.add(restore);
     return restore;
   }

@@ -1,7 +1,6 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -17,6 +16,8 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.Manifest;
+import ninebark.lifecycle.archive.RestorePointId;
+import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.archive.StoreSettings;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.RestoreHold;
@@ -35,12 +36,8 @@ final class StoreRestore {
   private final List<RootKeys.Version> savedKey;
   private final Archive archive;
   private final RestoreHold hold;
-  private final Set<Instant> usedRestorePoints = new HashSet<>();
-
-  /** The choices that this restore has taken. The archive of a tier is searched twice. */
-  private final List<Instant> ownChoices = new ArrayList<>();
-
-  private List<Instant> openChoices = new ArrayList<>();
+  private final Set<RestorePointId> usedRestorePoints = new HashSet<>();
+  private List<RestorePointId> choices = List.of();
   private RestoreSample sample = RestoreSample.all();
   private Optional<Manifest> restored = Optional.empty();
   private Optional<Manifest> backup = Optional.empty();
@@ -301,66 +298,57 @@ final class StoreRestore {
 
   /**
    * Sets the restore points that the operator has chosen for the archives of a recovery. They count
-   * only where the search asks.
-   *
-   * @param shared the restore removes each choice that it takes, because a forger could give the
-   *     same time to a restore point of another archive
+   * only where the search asks or fails.
    */
-  void setChoices(List<Instant> shared) {
-    openChoices = shared;
+  void setChoices(List<RestorePointId> chosen) {
+    choices = chosen;
   }
 
-  /** Returns true if this restore has read the restore point with this time. */
-  boolean hasUsed(Instant restorePoint) {
+  /** Returns true if this restore has read the restore point. */
+  boolean hasUsed(RestorePointId restorePoint) {
     return usedRestorePoints.contains(restorePoint);
   }
 
   private Manifest find(RestoreScope scope, Consumer<String> notes, Consumer<String> problems)
       throws IOException {
-    var found = search(scope, notes, problems);
-    usedRestorePoints.add(found.time());
+    Manifest found;
+    try {
+      found = scope.find(archive, ownHead(), notes, problems);
+    } catch (IOException undecided) {
+      found =
+          scope
+              .withRestorePoint(choiceFor(scope, undecided))
+              .find(archive, ownHead(), notes, problems);
+    }
+    RestorePointId.of(found.link()).ifPresent(usedRestorePoints::add);
     return found;
   }
 
-  private Manifest search(RestoreScope scope, Consumer<String> notes, Consumer<String> problems)
-      throws IOException {
-    try {
-      return scope.find(archive, ownHead(), notes, problems);
-    } catch (AmbiguousRestorePointException ambiguous) {
-      var chosen = choiceFor(scope, ambiguous);
-      if (!ownChoices.contains(chosen)) {
-        ownChoices.add(chosen);
-        openChoices.remove(chosen);
-      }
-      return scope.withRestorePoint(chosen).find(archive, ownHead(), notes, problems);
-    }
-  }
-
   /**
-   * Returns the operator's answer to a question. That may be a restore point which was not offered,
-   * because the holder of a replaced root key can keep the real one off the list.
+   * Returns the operator's choice for a search that has asked or failed. That may be a restore
+   * point which was not offered, because the holder of a replaced root key can keep the real one
+   * off the list.
    */
-  private Instant choiceFor(RestoreScope scope, AmbiguousRestorePointException question)
-      throws IOException {
-    var choices = new ArrayList<>(ownChoices);
-    choices.addAll(openChoices);
-    for (var time : choices) {
-      if (question.candidates().stream().anyMatch(candidate -> candidate.time().equals(time))) {
-        return time;
-      }
-    }
-    for (var time : choices) {
-      if (scope.moment().stream().noneMatch(time::isAfter)) {
-        try {
-          var _ = scope.withRestorePoint(time).find(archive, ownHead(), _ -> {}, _ -> {});
-          return time;
-        } catch (IOException notHere) {
-          // The choice may be meant for another archive.
-          question.addSuppressed(notHere);
+  private RestorePointId choiceFor(RestoreScope scope, IOException undecided) throws IOException {
+    if (undecided instanceof AmbiguousRestorePointException question) {
+      for (var id : choices) {
+        if (question.candidates().stream().anyMatch(candidate -> candidate.id().equals(id))) {
+          return id;
         }
       }
     }
-    throw question;
+    for (var id : choices) {
+      if (scope.moment().stream().noneMatch(id.time()::isAfter)) {
+        try {
+          var _ = RestorePointSearch.readChosen(archive, id);
+          return id;
+        } catch (IOException notHere) {
+          // The choice may be meant for another archive.
+          undecided.addSuppressed(notHere);
+        }
+      }
+    }
+    throw undecided;
   }
 
   /** Records what later sources and the release of the hold must know about this restore. */

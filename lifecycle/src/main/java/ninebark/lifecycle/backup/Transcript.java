@@ -1,9 +1,9 @@
 package ninebark.lifecycle.backup;
 
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException.Candidate;
+import ninebark.lifecycle.archive.RestorePointId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +18,7 @@ public final class Transcript {
   private long problemCount;
   private String progress = "";
   private boolean isFinished;
-  private List<Instant> choices = List.of();
+  private List<RestorePointId> choices = List.of();
 
   /**
    * The state of the work, with some of its lines.
@@ -30,7 +30,7 @@ public final class Transcript {
       long problemCount,
       String progress,
       boolean isFinished,
-      List<Instant> choices) {}
+      List<RestorePointId> choices) {}
 
   /** Adds a line. Names are from clients, and must not control the terminal. */
   public synchronized void note(String line) {
@@ -54,7 +54,7 @@ public final class Transcript {
 
   synchronized void offer(List<Candidate> candidates) {
     candidates.forEach(candidate -> note(candidate.line()));
-    choices = candidates.stream().map(Candidate::time).toList();
+    choices = candidates.stream().map(Candidate::id).toList();
   }
 
   synchronized void setProgress(String text) {

@@ -1,7 +1,9 @@
 package ninebark.lifecycle.archive;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,6 +51,44 @@ public final class ForgedManifests {
             content.keep(),
             Optional.of(
                 new Manifest.Lineage(content.digest(), time, List.of(), false, provider.address())),
+            Optional.empty());
+    new Archive(provider, key)
+        .manifests()
+        .create(new StoredManifest(manifest, key.newestVersion()), Optional.empty());
+  }
+
+  /** Plants a successor that claims to have scanned all keys, although it has no objects. */
+  public static void plantAtEndOfScan(Provider provider, DataCipher key, Manifest real)
+      throws IOException {
+    var progress = new HashMap<>(real.progress());
+    progress.replaceAll((_, each) -> each.scannedTo(Optional.of("~"), real.time()));
+    plantSuccessor(provider, key, real, real.settings(), progress, Duration.ofSeconds(1));
+  }
+
+  /** Plants a successor without objects, so much later than a manifest. */
+  static void plantSuccessor(
+      Provider provider,
+      DataCipher key,
+      Manifest real,
+      List<PackRange> settings,
+      Map<Long, BucketProgress> progress,
+      Duration delay)
+      throws IOException {
+    var time = real.time().plus(delay);
+    var manifest =
+        new Manifest(
+            real.store(),
+            time,
+            time,
+            Optional.of(real.time()),
+            true,
+            settings,
+            List.of(),
+            time,
+            Map.of(),
+            progress,
+            real.keep(),
+            Optional.empty(),
             Optional.empty());
     new Archive(provider, key)
         .manifests()

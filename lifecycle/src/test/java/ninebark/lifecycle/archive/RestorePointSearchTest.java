@@ -227,8 +227,7 @@ class RestorePointSearchTest {
     Optional<Manifest> search(int keyVersion, Optional<Instant> moment) {
       var archive = new Archive(provider, KEY_FILES.get(keyVersion));
       try {
-        var found =
-            new RestorePointSearch(archive, moment, Optional.empty(), Optional.empty()).run();
+        var found = new RestorePointSearch(archive, moment, Optional.empty()).run();
         return Optional.of(found.manifest()).filter(_ -> found.problems().isEmpty());
       } catch (IOException _) {
         return Optional.empty();

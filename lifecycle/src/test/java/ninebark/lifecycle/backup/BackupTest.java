@@ -27,6 +27,7 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.lifecycle.archive.MemoryIdentities;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -412,8 +413,8 @@ class BackupTest {
     restart();
     provider.requestCount.set(0);
     backUp();
-    var newest = new Archive(provider, cipher).manifests().list().moments().getLast();
-    var chosen = new RestoreScope(Optional.empty(), Optional.empty(), "", Optional.of(newest));
+    var newest = state.head(plan).flatMap(RestorePointId::of);
+    var chosen = new RestoreScope(Optional.empty(), Optional.empty(), "", newest);
     var restored = restore(newStore(), chosen, false);
     assertThat(restored.objects).isEqualTo(expected);
     assertThat(provider.requestCount).hasValueLessThan(30);

@@ -16,13 +16,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ForgedManifests;
+import ninebark.lifecycle.archive.RestorePointId;
+import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
@@ -35,6 +40,7 @@ import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.ProviderAccess;
 import ninebark.storagenode.provider.ReadRefusedException;
 import ninebark.storagenode.record.RecordCodec;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -71,6 +77,15 @@ class BackupTrustTest {
   }
 
   private static Map<String, List<String>> contentsAt(SmallStore store, Instant restorePoint)
+      throws Exception {
+    return contentsAt(store, store.idOf(restorePoint));
+  }
+
+  private static List<Instant> offered(Transcript.Page question) {
+    return question.choices().stream().map(RestorePointId::time).toList();
+  }
+
+  private static Map<String, List<String>> contentsAt(SmallStore store, RestorePointId restorePoint)
       throws Exception {
     var restored = store.successor();
     assertClean(restored.restoreExactly(restorePoint));
@@ -158,7 +173,7 @@ class BackupTrustTest {
     var undecided = real.successor();
     var question = undecided.restore();
     assertProblem(question, "2 chains");
-    assertThat(question.choices()).hasSize(2).contains(newest);
+    assertThat(offered(question)).hasSize(2).contains(newest);
     assertThat(undecided.contents()).isEmpty();
     assertThat(contentsAt(real, newest)).isEqualTo(real.contents());
 
@@ -348,7 +363,7 @@ class BackupTrustTest {
             provider.objects.putIfAbsent(name, name.startsWith(withheld) ? new byte[1] : bytes);
           }
         });
-    assertThat(real.successor().restore().choices()).containsExactly(replayed, newest);
+    assertThat(offered(real.successor().restore())).containsExactly(replayed, newest);
     assertThat(contentsAt(real, newest)).isEqualTo(real.contents());
     assertProblem(real.check(), "not written by this store");
   }
@@ -364,7 +379,7 @@ class BackupTrustTest {
     var newest = store.backUp();
     namesOf(lost).forEach(provider.objects::remove);
 
-    assertThat(store.successor().restore().choices()).containsExactly(newest, first);
+    assertThat(offered(store.successor().restore())).containsExactly(newest, first);
     var report = store.check();
     assertProblem(report, ArchiveFormat.name(lost) + ": is missing");
     assertThat(report.problemCount()).isOne();
@@ -423,7 +438,10 @@ class BackupTrustTest {
     assertThat(contentsBeforeRotation(real, head.plusSeconds(30), 2)).isEqualTo(real.contents());
     assertProblem(withOldKey.restoreAt(head.plusSeconds(30)), "newer key file");
     assertThat(withOldKey.contents()).isEmpty();
-    assertProblem(withOldKey.restoreExactly(head), "two different manifests");
+    assertThat(withOldKey.restoreAt(head.plusSeconds(30)).choices())
+        .contains(real.idOf(head), forger.idOf(head));
+    assertClean(withOldKey.restoreExactly(real.idOf(head)));
+    assertThat(withOldKey.contents()).isEqualTo(real.contents());
   }
 
   @Test
@@ -682,8 +700,56 @@ class BackupTrustTest {
     var report = store.check();
 
     assertThat(report.lines()).anyMatch(line -> line.contains("be verified"));
-    assertThat(report.problemCount()).isEqualTo(lacksRight ? 0 : 1);
+    assertThat(report.problemCount()).isOne();
+    assertThat(store.status()).isNotEmpty();
+    assertThat(
+            BackupStatus.of(store.plan, store.state, true, store.now)
+                .toString()
+                .contains("s3:GetObjectRetention"))
+        .isEqualTo(lacksRight);
     assertThat(store.status()).noneMatch(problem -> problem.contains("been locked"));
+
+    provider.observer = _ -> {};
+    assertClean(store.check());
+    assertThat(store.status()).isEmpty();
+  }
+
+  @Test
+  void locks_do_not_count_as_verified_while_their_folder_is_hidden() throws Exception {
+    var store = lockedStore();
+    var listingCount = new AtomicInteger();
+    // The first listing of packs finds their lengths, and the second is that of the verification.
+    provider.streamed =
+        all ->
+            all.stream().anyMatch(object -> object.name().startsWith(ArchiveFormat.PACKS))
+                    && listingCount.incrementAndGet() == 2
+                ? List.of()
+                : all;
+
+    assertProblem(store.check(), "could not be verified");
+  }
+
+  @Test
+  void the_status_warns_if_the_locks_of_a_round_that_ended_during_an_extension_have_run_out()
+      throws Exception {
+    var store = lockedStore();
+    var extension = store.now.plus(Duration.ofDays(7));
+    store.now = extension;
+    provider.observer =
+        request -> {
+          if (request.startsWith("lock ")) {
+            provider.observer = _ -> {};
+            // A round has the time of its beginning.
+            store.now = extension.minus(Duration.ofDays(6));
+            store.put("ledger", "second");
+            store.backUp();
+          }
+        };
+    assertClean(store.check());
+    store.now = extension.plus(Duration.ofDays(5));
+    replaceUnlockedObjects(store.now);
+
+    assertOnlyAnotherFolderEndsTheWarning(store);
   }
 
   /**
@@ -743,6 +809,120 @@ class BackupTrustTest {
     replaceUnlockedObjects(store.now);
 
     assertOnlyAnotherFolderEndsTheWarning(store);
+  }
+
+  @Test
+  void the_locks_are_extended_during_a_first_upload_that_takes_longer_than_they_last()
+      throws Exception {
+    var store = store(2);
+    store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
+    var head = Optional.of(store.backUp());
+    store.state.save(
+        new BackupState.Written(
+            store.plan.access().url(),
+            head,
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            Optional.empty()));
+
+    assertThat(BackupCheck.isDue(store.plan, store.state, store.now)).isFalse();
+    assertThat(BackupCheck.isDue(store.plan, store.state, store.now.plus(Duration.ofDays(2))))
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"retention ", "read " + ArchiveFormat.MANIFESTS, "read " + ArchiveFormat.PACKS})
+  void no_slow_request_of_a_check_lets_the_locks_run_out(String slowRequest) throws Exception {
+    var store = lockedStore();
+    var end = store.plan.lockedUntil(store.now).orElseThrow();
+    store.now = store.now.plus(Duration.ofDays(slowRequest.endsWith(ArchiveFormat.PACKS) ? 1 : 7));
+    store.put("ledger", "second");
+    store.backUp();
+    var time = new AtomicReference<>(store.now);
+    var overdue = end.minus(Duration.ofDays(1));
+    var lateRequests = ConcurrentHashMap.<String>newKeySet();
+    var thread = Thread.currentThread();
+    provider.observer =
+        request -> {
+          // Parallel requests may have begun before the deadline.
+          if (time.get().equals(overdue)
+              && Thread.currentThread().equals(thread)
+              && !request.startsWith("lock ")) {
+            lateRequests.add(request);
+          }
+          if (request.startsWith("lock ")) {
+            provider.observer = _ -> {};
+          } else if (request.startsWith(slowRequest)) {
+            time.set(overdue);
+          }
+        };
+    var transcript = new Transcript();
+    var check =
+        new BackupCheck(provider, store.state, store.plan, () -> true, transcript, store.now);
+    check.setClock(time::get);
+
+    try {
+      check.run(true);
+    } catch (IOException paused) {
+      assertThat(paused).hasMessageContaining("locks must be extended first");
+    }
+
+    assertThat(time).hasValue(overdue);
+    assertThat(lateRequests).isEmpty();
+    provider.observer = _ -> {};
+    store.now = overdue;
+    assertClean(store.check());
+    var archive = new Archive(provider, store.cipher);
+    var head = archive.manifests().find(store.state.head(store.plan).orElseThrow()).orElseThrow();
+    try (var needed = archive.packsOf(head.manifest())) {
+      assertThat(needed.stream().map(pack -> provider.locks.get(ArchiveFormat.name(pack))))
+          .isNotEmpty()
+          .allMatch(overdue.plus(Duration.ofDays(5))::isBefore);
+    }
+    assertThat(store.status()).noneMatch(problem -> problem.contains("been locked"));
+  }
+
+  @Test
+  void a_large_backup_verifies_some_locks_each_day_and_all_before_their_extension()
+      throws Exception {
+    var store = store(2);
+    store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(30), true, store.now);
+    for (int count = 0; count < 40; count++) {
+      store.put("key " + count, "text");
+      store.backUp();
+    }
+    assertClean(store.check());
+    int dailyCount = Math.ceilDiv(provider.objects.size(), 5);
+    var requests = new ConcurrentLinkedQueue<String>();
+    provider.observer =
+        request -> {
+          if (request.startsWith("retention ")) {
+            requests.add(request.replace("retention ", ""));
+          }
+        };
+
+    for (int day = 1; day <= 7; day++) {
+      store.now = store.now.plus(Duration.ofDays(1));
+      var transcript = new Transcript();
+      var check =
+          new BackupCheck(provider, store.state, store.plan, () -> true, transcript, store.now);
+      check.setDailyLockCount(dailyCount);
+      check.run(false);
+      assertClean(transcript.page(0));
+      if (day == 5) {
+        // The two copies of the newest manifest are verified daily.
+        assertThat(requests)
+            .containsAll(provider.objects.keySet())
+            .hasSize(provider.objects.size() + 4 * 2);
+      }
+      if (day == 6) {
+        requests.clear();
+      }
+    }
+
+    assertThat(requests).containsExactlyInAnyOrderElementsOf(provider.objects.keySet());
   }
 
   @Test
@@ -986,7 +1166,12 @@ class BackupTrustTest {
     var listingCount = new AtomicInteger();
     provider.streamed = all -> listingCount.getAndIncrement() == 0 ? all : List.of();
 
-    assertProblem(store.successor().restoreExactly(chosen), "may be forged");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      var restored = store.successor();
+      var report = restored.restoreExactly(store.idOf(chosen));
+      assertThat(restored.contents())
+          .isEqualTo(report.problemCount() == 0 ? store.contents() : Map.of());
+    }
   }
 
   @Test
@@ -1184,8 +1369,72 @@ class BackupTrustTest {
     real.keys.add(RootKeys.Version.random());
     var _ = plantTwin(forger, elsewhere, time);
 
-    assertThat(real.successor().restore().choices()).containsExactly(time);
-    assertProblem(real.successor().restoreExactly(time), "two different manifests");
+    assertThat(real.successor().restore().choices())
+        .containsExactly(forger.idOf(time), real.idOf(time));
+    assertThat(contentsAt(real, time)).isEqualTo(real.contents());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void each_manifest_of_a_name_can_be_chosen_if_the_newest_root_key_has_written_nothing(int level)
+      throws Exception {
+    var real = store(level);
+    real.backUp();
+    var elsewhere = new MemoryProvider();
+    elsewhere.objects.putAll(provider.objects);
+    var forger = real.copy(elsewhere);
+    real.put("other", "text");
+    var time = real.backUp();
+    real.keys.add(SECOND_KEY);
+    plantTwin(forger, elsewhere, time)
+        .forEach(name -> provider.planted.put(name, List.of(elsewhere.objects.get(name))));
+
+    for (var question :
+        List.of(
+            real.successor().restore(),
+            real.successor().restoreAt(time.plusSeconds(30)),
+            real.restore())) {
+      assertThat(question.choices()).containsExactly(forger.idOf(time), real.idOf(time));
+    }
+    assertThat(real.restore().lines())
+        .anyMatch(
+            line ->
+                line.contains(real.idOf(time).digest()) && line.contains("this store has written"));
+    assertThat(contentsAt(real, time)).isEqualTo(real.contents());
+    var recovered = real.successor();
+    assertClean(recovered.recover(List.of(real.idOf(time))));
+    assertThat(recovered.contents()).isEqualTo(real.contents());
+    var bucket =
+        new RestoreScope(
+            Optional.empty(), Optional.of(SmallStore.BUCKET), "", Optional.of(real.idOf(time)));
+    var files = new ArrayList<String>();
+    new ArchiveFiles(new Archive(provider, real.cipher), bucket, _ -> Map.of(), _ -> {}, _ -> {})
+        .forEach(object -> files.add(object.info().key().value()));
+    assertThat(files).containsExactly("ledger", "other");
+  }
+
+  @Test
+  void the_list_of_restore_points_has_those_that_a_later_replaced_key_keeps_from_the_question()
+      throws Exception {
+    var real = store(2);
+    var first = real.backUp();
+    real.put("ledger", "second");
+    var last = real.backUp();
+    real.keys.add(SECOND_KEY);
+    // The walk refuses all that the first key has written after this manifest of the second key.
+    ForgedManifests.plantWithoutSettings(provider, real.cipher, first.minusSeconds(1));
+    real.keys.add(RootKeys.Version.random());
+    assertThat(offered(real.successor().restore())).doesNotContain(last);
+
+    var archive = new Archive(provider, real.cipher);
+    var listed = new ArrayList<RestorePointId>();
+    RestorePointSearch.list(
+        archive, first, Instant.MAX, found -> listed.add(found.id()), Assertions::fail);
+
+    assertThat(listed).containsExactly(real.idOf(first), real.idOf(last));
+    assertThat(contentsAt(real, RestorePointId.parse("" + listed.getLast())))
+        .isEqualTo(real.contents());
+    assertThatThrownBy(() -> RestorePointId.parse("" + last)).hasMessageContaining("TIME/DIGEST");
   }
 
   @Test
@@ -1393,7 +1642,7 @@ class BackupTrustTest {
     if (level == 1) {
       // Without a lineage, the retry looks like the manifest of a copy of the server.
       var newest = store.backUp();
-      assertThat(store.successor().restore().choices()).hasSize(2).contains(newest);
+      assertThat(offered(store.successor().restore())).hasSize(2).contains(newest);
       assertThat(contentsAt(store, newest)).isEqualTo(store.contents());
     } else {
       assertRestored(store);
@@ -1472,6 +1721,93 @@ class BackupTrustTest {
     assertThat(contentsBeforeRotation(real, forged.plusSeconds(30), level))
         .isEqualTo(real.contents());
     assertThat(real.status()).isEmpty();
+  }
+
+  @Test
+  void a_notice_inherits_nothing_from_a_forged_successor_of_a_hidden_head() throws Exception {
+    var store = lockedStore();
+    var oldKey = store.successor().cipher;
+    store.keys.add(SECOND_KEY);
+    var head = store.backUp();
+    ForgedManifests.plantAtEndOfScan(
+        provider, oldKey, new Archive(provider, store.cipher).manifests().read(head, 1).manifest());
+    hideOnce(head);
+    assertThatThrownBy(store::backUp).isInstanceOf(SecondWriterException.class);
+
+    store.takeOver();
+
+    assertRestored(store);
+  }
+
+  @Test
+  void a_replaced_root_key_cannot_choose_the_retention_of_a_store_that_has_forgotten_it()
+      throws Exception {
+    var real = store(2);
+    var withOlderIndex = real.copy(provider);
+    real.backUp();
+    var forger = real.copy(provider);
+    forger.plan = new BackupPlan(real.plan.access(), Duration.ofSeconds(1), false, real.now);
+    forger.backUp();
+    withOlderIndex.keys.add(SECOND_KEY);
+
+    try (var commands = withOlderIndex.commands()) {
+      assertThat(commands.defaultKeep(real.plan.access()).seconds())
+          .isEqualTo(Duration.ofDays(30).toSeconds());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_check_reads_no_record_of_a_manifest_that_a_replaced_root_key_may_have_forged(
+      boolean isHeadHidden) throws Exception {
+    var store = lockedStore();
+    store.put("ledger", "second");
+    var head = store.backUp();
+    store.keys.add(SECOND_KEY);
+    var forgery = forged(2, head.minusSeconds(1));
+    if (isHeadHidden) {
+      namesOf(head).forEach(provider.objects::remove);
+    }
+    provider.objects.putAll(forgery);
+    var read = ConcurrentHashMap.<String>newKeySet();
+    provider.observer = request -> read.add(request.replace("read ", ""));
+
+    assertThat(store.check().problemCount()).isPositive();
+
+    assertThat(read)
+        .filteredOn(forgery::containsKey)
+        .noneMatch(name -> name.startsWith(ArchiveFormat.PACKS));
+  }
+
+  @Test
+  void the_status_warns_until_the_newest_root_key_has_written_a_restore_point() throws Exception {
+    var store = lockedStore();
+    store.keys.add(SECOND_KEY);
+    assertThat(store.status()).singleElement().asString().contains("newest root key");
+    store.backUp();
+    assertThat(store.status()).isEmpty();
+  }
+
+  @Test
+  void pages_without_a_digest_are_not_used_once_their_root_key_is_replaced() throws Exception {
+    var store = store(1);
+    var table =
+        new Archive(provider, store.cipher)
+            .manifests()
+            .read(store.backUp(), 0)
+            .manifest()
+            .runs()
+            .getFirst()
+            .table()
+            .getFirst();
+    provider.objects.compute(
+        ArchiveFormat.name(table.pack()), (_, bytes) -> flipped(bytes, table.offset() + 20));
+    store.delete("ledger", store.versionIds().getFirst());
+    store.keys.add(SECOND_KEY);
+
+    assertProblem(store.restore(), "older key file");
+
+    assertThat(store.contents()).isEmpty();
   }
 
   @Test
@@ -1572,9 +1908,9 @@ class BackupTrustTest {
     var undecided = store.successor();
     var question = undecided.restore();
     assertProblem(question, "AccessDenied");
-    assertThat(question.choices()).containsExactly(newest);
+    assertThat(offered(question)).containsExactly(newest);
     assertThat(undecided.contents()).isEmpty();
-    assertClean(undecided.recover(List.of(newest)));
+    assertClean(undecided.recover(List.of(store.idOf(newest))));
     assertThat(undecided.contents()).isEqualTo(store.contents());
 
     store.put("ledger", "second");
@@ -1733,10 +2069,11 @@ class BackupTrustTest {
     var earlier = store.backUp();
     store.put("ledger", "ransom");
     var newest = store.backUp();
-    assertProblem(store.successor().recover(List.of(earlier)), "--restore-point " + earlier);
-    assertClean(store.successor().recover(List.of(newest)));
+    assertProblem(
+        store.successor().recover(List.of(store.idOf(earlier))), "--restore-point " + earlier);
+    assertClean(store.successor().recover(List.of(store.idOf(newest))));
     provider.objects.putAll(forged(2, newest.plusSeconds(10)));
-    assertClean(store.successor().recover(List.of(newest)));
+    assertClean(store.successor().recover(List.of(store.idOf(newest))));
   }
 
   @ParameterizedTest
@@ -1797,12 +2134,13 @@ class BackupTrustTest {
       ForgedManifests.plantWithoutSettings(provider, withOldKey.cipher, real.plusSeconds(count));
     }
     var question = withOldKey.restore();
-    assertThat(question.choices()).doesNotContain(real);
-    assertThatThrownBy(() -> withOldKey.recover(List.of(real.minusSeconds(1))))
+    assertThat(offered(question)).doesNotContain(real);
+    var unknown = new RestorePointId(real, "0".repeat(32));
+    assertThatThrownBy(() -> withOldKey.recover(List.of(unknown)))
         .isInstanceOf(AmbiguousRestorePointException.class);
-    assertClean(withOldKey.recover(List.of(real)));
+    assertClean(withOldKey.recover(List.of(store.idOf(real))));
     assertThat(withOldKey.contents()).isEqualTo(store.contents());
-    assertProblem(question, "more chains than are shown");
+    assertProblem(question, "more candidates than are shown");
   }
 
   /** Copies every second manifest of a later folder of the store, so that each is a chain. */
@@ -1834,7 +2172,7 @@ class BackupTrustTest {
     ForgedManifests.plantWithPredecessor(provider, oldKey, real.plusSeconds(1), Instant.EPOCH);
 
     assertThat(contentsAt(store, real)).isEqualTo(store.contents());
-    assertThat(store.successor().restoreAt(real.plusSeconds(30)).choices()).contains(real);
+    assertThat(offered(store.successor().restoreAt(real.plusSeconds(30)))).contains(real);
   }
 
   @Test
@@ -1849,7 +2187,7 @@ class BackupTrustTest {
     namesOf(pruned).forEach(provider.objects::remove);
     plantLaterChains(store, 70);
 
-    assertThat(store.successor().restoreAt(real.plusSeconds(30)).choices()).contains(real);
+    assertThat(offered(store.successor().restoreAt(real.plusSeconds(30)))).contains(real);
   }
 
   @Test
@@ -1861,7 +2199,7 @@ class BackupTrustTest {
     plantLaterChains(store, 1);
     ForgedManifests.plantWithPredecessor(provider, oldKey, SmallStore.START, Instant.MIN);
 
-    assertThat(store.successor().restoreAt(real.plusSeconds(30)).choices()).contains(real);
+    assertThat(offered(store.successor().restoreAt(real.plusSeconds(30)))).contains(real);
   }
 
   @Test
@@ -1869,16 +2207,15 @@ class BackupTrustTest {
     var store = store(2);
     var tier = new MemoryProvider();
     var real = store.backUp();
-    store.writeTier(tier);
-    var ofTier = store.now;
-    provider.objects.putAll(forged(2, ofTier));
+    var ofTier = store.writeTier(tier);
+    provider.objects.putAll(forged(2, ofTier.time()));
     // A key that has written nothing makes both archives ask.
     store.keys.add(SECOND_KEY);
 
     assertThatThrownBy(() -> store.successor().recoverWithTier(tier, List.of(ofTier)))
         .isInstanceOf(AmbiguousRestorePointException.class);
     var recovered = store.successor();
-    assertClean(recovered.recoverWithTier(tier, List.of(ofTier, real)));
+    assertClean(recovered.recoverWithTier(tier, List.of(ofTier, store.idOf(real))));
     assertThat(recovered.contents()).isEqualTo(store.contents());
   }
 
@@ -1887,7 +2224,7 @@ class BackupTrustTest {
     var store = store(2);
     var real = store.backUp();
     store.keys.add(RootKeys.Version.random());
-    assertThat(store.successor().restore().choices()).containsExactly(real);
+    assertThat(offered(store.successor().restore())).containsExactly(real);
     assertClean(store.restore());
     provider.objects.clear();
     provider.objects.putAll(forged(2, real));
@@ -1902,7 +2239,7 @@ class BackupTrustTest {
     var store = store(level);
     var real = store.backUp();
     provider.objects.putAll(forged(level, real.plusSeconds(10)));
-    assertThat(store.successor().restore().choices()).hasSize(2).contains(real);
+    assertThat(offered(store.successor().restore())).hasSize(2).contains(real);
     assertProblem(store.check(), "not written by this store");
   }
 
@@ -1954,7 +2291,7 @@ class BackupTrustTest {
     store.put("ledger", "second");
     store.backUp();
     var restored = store.successor();
-    assertClean(restored.restoreExactly(earlier));
+    assertClean(restored.restoreExactly(store.idOf(earlier)));
     assertClean(
         restored.restore(new RestoreScope(Optional.empty(), Optional.of(SmallStore.BUCKET), "")));
     assertThat(restored.contents()).containsEntry("ledger", List.of("second", "first"));
@@ -1982,7 +2319,7 @@ class BackupTrustTest {
     store.put("ledger", "corrected");
     var corrected = store.backUp();
     assertRestored(store);
-    assertThat(store.successor().restoreAt(store.now.plusSeconds(30)).choices())
+    assertThat(offered(store.successor().restoreAt(store.now.plusSeconds(30))))
         .containsExactly(corrected, first);
   }
 
@@ -2086,18 +2423,21 @@ class BackupTrustTest {
     store.restart();
     store.backUp();
     provider.objects.put(pack.getKey(), flipped(pack.getValue(), starts.getLast() + 20));
-    assertProblem(store.restoreExactly(first), "settings of all buckets are not restored");
+    assertProblem(
+        store.restoreExactly(store.idOf(first)), "settings of all buckets are not restored");
     assertThat(store.status()).anyMatch(problem -> problem.startsWith("has lost data"));
     var restored = store.successor();
-    assertProblem(restored.restoreExactly(first), "settings of all buckets are not restored");
+    assertProblem(
+        restored.restoreExactly(store.idOf(first)), "settings of all buckets are not restored");
     assertThat(restored.contents())
         .as("named by another restore point")
         .isEqualTo(store.contents());
   }
 
   /** Restores the candidate that an operator has chosen into a recovered index, and resumes. */
-  private static void recoverWithChoice(SmallStore recovered, Instant choice) throws Exception {
-    recovered.now = choice;
+  private static void recoverWithChoice(SmallStore recovered, RestorePointId choice)
+      throws Exception {
+    recovered.now = choice.time();
     var hold = new RestoreHold(recovered.index);
     hold.place(RestoreHold.Scope.DISKS);
     assertThat(recovered.restore().choices()).contains(choice);
@@ -2114,7 +2454,7 @@ class BackupTrustTest {
     recovered.keys.add(SECOND_KEY);
     forger.forge("ledger", "fraud");
 
-    recoverWithChoice(recovered, forger.backUp());
+    recoverWithChoice(recovered, forger.idOf(forger.backUp()));
 
     assertThatThrownBy(recovered::backUp).isInstanceOf(SecondWriterException.class);
     recovered.takeOver();
@@ -2133,7 +2473,7 @@ class BackupTrustTest {
     var copied = copy.backUp();
     provider.objects.putAll(mirror.objects);
 
-    recoverWithChoice(recovered, copied);
+    recoverWithChoice(recovered, copy.idOf(copied));
 
     assertThatThrownBy(recovered::backUp).isInstanceOf(SecondWriterException.class);
     recovered.takeOver();

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -16,6 +17,7 @@ import ninebark.erasure.Scheme;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.MemoryIdentities;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -60,6 +62,7 @@ final class SmallStore {
   private final MemoryStripes stripes = new MemoryStripes(1 << 20);
   private final MemoryRows rows;
   private final UUID id;
+  private final Map<Instant, RestorePointId> written = new TreeMap<>();
   private BackupWriter writer;
 
   private SmallStore(
@@ -194,7 +197,14 @@ final class SmallStore {
     do {
       now = now.plusSeconds(60);
     } while (writer.write(plan, now));
-    return state.written(plan).head().orElseThrow();
+    var head = state.head(plan).orElseThrow();
+    RestorePointId.of(head).ifPresent(point -> written.put(point.time(), point));
+    return head.time();
+  }
+
+  /** Returns the id of a restore point whose time {@link #backUp} has returned. */
+  RestorePointId idOf(Instant time) {
+    return Objects.requireNonNull(written.get(time));
   }
 
   /** Returns the operator's commands for this store's backup, without background work. */
@@ -235,13 +245,13 @@ final class SmallStore {
     return restore(new RestoreScope(Optional.of(moment), Optional.empty(), ""));
   }
 
-  Transcript.Page restoreExactly(Instant restorePoint) throws InterruptedException {
+  Transcript.Page restoreExactly(RestorePointId restorePoint) throws InterruptedException {
     return restore(
         new RestoreScope(Optional.empty(), Optional.empty(), "", Optional.of(restorePoint)));
   }
 
   /** Recovers the whole store from the backup, with the operator's choices of restore points. */
-  Transcript.Page recover(List<Instant> choices) throws IOException, InterruptedException {
+  Transcript.Page recover(List<RestorePointId> choices) throws IOException, InterruptedException {
     var transcript = new Transcript();
     var request =
         new RecoveryRequest(
@@ -252,11 +262,12 @@ final class SmallStore {
     return transcript.page(0);
   }
 
-  /** Lets a minute pass, and writes the catalog of a tier to its provider. */
-  void writeTier(MemoryProvider to) throws IOException {
+  /** Lets a minute pass, writes the catalog of a tier to its provider, and returns its id. */
+  RestorePointId writeTier(MemoryProvider to) throws IOException {
     now = now.plusSeconds(60);
     var source = new ArchiveSource(id, index, stripes, identities).ofTier(TIER);
-    var _ = new PartialBackup(source, cipher, TIER_ACCESS, to, KEEP).write(now);
+    var head = new PartialBackup(source, cipher, TIER_ACCESS, to, KEEP).write(now).head();
+    return RestorePointId.of(head.orElseThrow().link()).orElseThrow();
   }
 
   /** Recovers the whole store from the backup and a tier. */
@@ -264,7 +275,7 @@ final class SmallStore {
     return recoverWithTier(tier, List.of());
   }
 
-  Transcript.Page recoverWithTier(MemoryProvider tier, List<Instant> choices)
+  Transcript.Page recoverWithTier(MemoryProvider tier, List<RestorePointId> choices)
       throws IOException, InterruptedException {
     var transcript = new Transcript();
     var request =

@@ -2,8 +2,10 @@ package ninebark.deploy.admin.backup;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.setup.text.Terminal;
@@ -11,6 +13,7 @@ import ninebark.gateway.client.S3Provider;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException.Candidate;
 import ninebark.lifecycle.archive.Archive;
+import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.backup.ArchiveFiles;
 import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.storagenode.DataCipher;
@@ -56,6 +59,7 @@ public final class ArchiveCommand extends CommandGroup {
     private String time = "";
 
     @Mixin private ArchiveOptions archive;
+    @Mixin private RestorePointOption restorePoint;
   }
 
   @Command(name = "list", description = "List the objects that were current at a moment.")
@@ -95,13 +99,55 @@ public final class ArchiveCommand extends CommandGroup {
     return JobOutput.end(problemCount, this::report);
   }
 
+  @Command(
+      name = "restore-points",
+      description = {
+        "List each restore point that the root key can read, with the id that --restore-point needs.",
+        "",
+        "The list also has forged restore points, and those of copies of the server. It takes one request for each copy of a manifest, so name a short period.",
+        ""
+      })
+  int restorePoints(
+      @Option(
+              names = "--since",
+              paramLabel = "TIME",
+              defaultValue = "",
+              description = "The start of the period, such as '2 d ago' (default: the oldest).")
+          String since,
+      @Option(
+              names = "--until",
+              paramLabel = "TIME",
+              defaultValue = "",
+              description = "The end of the period (default: the newest).")
+          String until,
+      @Mixin ArchiveOptions source)
+      throws IOException {
+    var from = ArchiveOptions.moment("--since", since).orElse(Instant.MIN);
+    var to = ArchiveOptions.moment("--until", until).orElse(Instant.MAX);
+    var count = new AtomicLong();
+    try (var provider = new S3Provider(source.access(environment))) {
+      RestorePointSearch.list(
+          new Archive(provider, new DataCipher(source.rootKey()), source.tier()),
+          from,
+          to,
+          candidate -> {
+            count.incrementAndGet();
+            print(candidate.line().strip() + "\n");
+          },
+          this::problem);
+    }
+    if (count.get() == 0) {
+      problem("found no restore point of this period that the root key can read");
+    }
+    return JobOutput.end(problemCount, this::report);
+  }
+
   private void read(Choice choice, BiConsumer<ArchiveFiles, ArchiveFiles.CurrentObject> visitor)
       throws IOException {
     try (var provider = new S3Provider(choice.archive.access(environment))) {
       var archive =
           new Archive(provider, new DataCipher(choice.archive.rootKey()), choice.archive.tier());
-      var scope =
-          choice.archive.withRestorePoint(ArchiveOptions.scope(choice.objects, choice.time));
+      var scope = choice.restorePoint.addTo(ArchiveOptions.scope(choice.objects, choice.time));
       var files = open(archive, scope);
       report("Reading the state of " + files.time() + ".");
       files.forEach(object -> visitor.accept(files, object));
@@ -119,7 +165,7 @@ public final class ArchiveCommand extends CommandGroup {
       }
       report(ambiguous.getMessage() + ", or here.");
       var chosen =
-          ArchiveOptions.choose(ambiguous.candidates().stream().map(Candidate::time).toList());
+          ArchiveOptions.choose(ambiguous.candidates().stream().map(Candidate::id).toList());
       return open(archive, scope.withRestorePoint(chosen.orElseThrow(() -> ambiguous)));
     }
   }

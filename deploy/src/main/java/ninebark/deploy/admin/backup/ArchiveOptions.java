@@ -17,6 +17,7 @@ import ninebark.deploy.setup.text.PastMoment;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.client.AwsKeys;
 import ninebark.gateway.services.admin.AdminJson;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.backup.RestoreRequest;
 import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.storagenode.RootKeys;
@@ -54,23 +55,17 @@ public final class ArchiveOptions {
       description = "Read the remote tier of this name instead of a backup.")
   private Optional<String> tier = Optional.empty();
 
-  @Option(
-      names = "--restore-point",
-      paramLabel = "TIME",
-      description =
-          "Read exactly this restore point. Use it when the command has shown several, and asks you to choose.")
-  private Optional<Instant> restorePoint = Optional.empty();
-
-  /** Adds the restore point that the operator has chosen. */
-  RestoreScope withRestorePoint(RestoreScope scope) throws IOException {
-    if (restorePoint.isPresent() && scope.moment().isPresent()) {
-      throw new IOException("found --at and --restore-point, expected only one of them");
+  /** Parses the value of {@code --restore-point}. */
+  public static RestorePointId restorePoint(String text) throws IOException {
+    try {
+      return RestorePointId.parse(text);
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException("--restore-point: " + Failures.describe(malformed), malformed);
     }
-    return restorePoint.map(scope::withRestorePoint).orElse(scope);
   }
 
   /** Asks for one of the restore points that were shown; empty without a terminal. */
-  public static Optional<Instant> choose(List<Instant> restorePoints) {
+  public static Optional<RestorePointId> choose(List<RestorePointId> restorePoints) {
     return Terminal.chooses("Which restore point is the right one?", restorePoints);
   }
 
@@ -112,15 +107,18 @@ public final class ArchiveOptions {
     return versions.stream().map(each -> HexFormat.of().formatHex(each.key())).toList();
   }
 
+  /** Parses the value of an option that names a moment; empty for an empty text. */
+  static Optional<Instant> moment(String option, String time) throws IOException {
+    try {
+      return time.isEmpty() ? Optional.empty() : Optional.of(PastMoment.parse(time, Instant.now()));
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException(option + ": " + Failures.describe(malformed), malformed);
+    }
+  }
+
   /** Parses the choice of objects and moment; an empty text means all, and the newest. */
   public static RestoreScope scope(String objects, String time) throws IOException {
-    Optional<Instant> moment;
-    try {
-      moment =
-          time.isEmpty() ? Optional.empty() : Optional.of(PastMoment.parse(time, Instant.now()));
-    } catch (IllegalArgumentException malformed) {
-      throw new IOException("--at: " + Failures.describe(malformed), malformed);
-    }
+    var moment = moment("--at", time);
     var parsed = OBJECTS.matcher(objects);
     if (parsed.matches()) {
       return new RestoreScope(moment, Optional.of(parsed.group(1)), parsed.group(2));
@@ -140,7 +138,7 @@ public final class ArchiveOptions {
       boolean takesOver,
       Consumer<String> out)
       throws IOException, InterruptedException {
-    var wanted = withRestorePoint(scope);
+    var wanted = scope;
     while (true) {
       var request =
           new RestoreRequest(

@@ -157,9 +157,8 @@ public final class BackupCommand extends CommandGroup {
   int stop(@Mixin AdminOptions server) throws IOException, InterruptedException {
     return server.print(
         to -> to.command(BackupEndpoints.STOP, Map.of()),
-        BackupView.class,
-        _ ->
-            "The backup is stopped. What the provider has stays, but its locks are not extended.\n");
+        BackupView.Stopped.class,
+        BackupView.Stopped::text);
   }
 
   @Command(

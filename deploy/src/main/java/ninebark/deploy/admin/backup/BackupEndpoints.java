@@ -143,8 +143,7 @@ public record BackupEndpoints(
   }
 
   private Response stop() throws IOException {
-    backup.disable();
-    return status();
+    return Response.json(new BackupView.Stopped(backup.disable()));
   }
 
   private Response check(Request request) throws IOException {

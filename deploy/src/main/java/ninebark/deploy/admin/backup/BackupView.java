@@ -3,6 +3,7 @@ package ninebark.deploy.admin.backup;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.backup.BackupStatus;
 import ninebark.storagenode.units.Amounts;
 
@@ -19,6 +20,19 @@ record BackupView(Optional<BackupStatus> backup) {
           + (isLockedAtMinio
               ? "The provider is a MinIO, whose locks stop a stolen key only together with the documented policy and proxy. See \"Object Lock at MinIO\" in deploy/docs/reference/SECURITY.md.\n"
               : "");
+    }
+  }
+
+  /** The response to {@code POST /backup/stop}. */
+  record Stopped(Optional<RestorePointId> lastRestorePoint) {
+    String text() {
+      return "The backup is stopped. What the provider has stays, but its locks are not extended.\n"
+          + lastRestorePoint
+              .map(
+                  id ->
+                      "Its last restore point is %s. Keep this id with your root key, because after the next rotation nothing else distinguishes this restore point from a forgery.\n"
+                          .formatted(id))
+              .orElse("");
     }
   }
 
@@ -48,6 +62,9 @@ record BackupView(Optional<BackupStatus> backup) {
                 text.append(
                     "It has all changes until %s.\n"
                         .formatted(time.truncatedTo(ChronoUnit.SECONDS))));
+    status
+        .restorePoint()
+        .ifPresent(id -> text.append("Its newest restore point is %s.\n".formatted(id)));
     status
         .checked()
         .ifPresent(

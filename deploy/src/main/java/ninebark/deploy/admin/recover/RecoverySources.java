@@ -3,7 +3,6 @@ package ninebark.deploy.admin.recover;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.backup.ArchiveOptions;
+import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.backup.RecoveryRequest;
 import ninebark.storagenode.provider.ProviderAccess;
 import picocli.CommandLine.Option;
@@ -63,10 +63,10 @@ public final class RecoverySources {
 
   @Option(
       names = "--restore-point",
-      paramLabel = "TIME",
+      paramLabel = "ID",
       description =
-          "Your choice, when the command has shown several restore points of the backup or a tier. May be repeated.")
-  private final List<Instant> restorePoints = new ArrayList<>();
+          "Your choice as TIME/DIGEST, when the command has shown several restore points of the backup or a tier. May be repeated.")
+  private final List<String> restorePoints = new ArrayList<>();
 
   /** Returns true if an option names a backup or a tier. */
   public boolean isPresent() {
@@ -87,6 +87,10 @@ public final class RecoverySources {
           tier.getKey(),
           ArchiveOptions.access(tier.getValue(), environment, ofTier, "--tier-profile"));
     }
+    var choices = new ArrayList<RestorePointId>();
+    for (var text : restorePoints) {
+      choices.add(ArchiveOptions.restorePoint(text));
+    }
     return new RecoveryRequest(
         backup.isPresent()
             ? Optional.of(
@@ -95,7 +99,7 @@ public final class RecoverySources {
         accesses,
         ArchiveOptions.scope("", time).moment(),
         ArchiveOptions.savedKey(key),
-        restorePoints,
+        choices,
         skipsTierData);
   }
 }

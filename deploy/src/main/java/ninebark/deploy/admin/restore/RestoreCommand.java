@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.backup.ArchiveOptions;
+import ninebark.deploy.admin.backup.RestorePointOption;
 import ninebark.deploy.admin.client.GatewayOptions;
 import ninebark.deploy.admin.recover.HoldDialog;
 import ninebark.deploy.setup.text.PastMoment;
@@ -93,6 +94,7 @@ public final class RestoreCommand implements Callable<Integer> {
   private boolean takesOver;
 
   @Mixin private ArchiveOptions backup;
+  @Mixin private RestorePointOption restorePoint;
   @Mixin private GatewayOptions gateway;
   @Spec private CommandSpec spec;
 
@@ -180,7 +182,7 @@ public final class RestoreCommand implements Callable<Integer> {
       throw invalid(
           "--delete and --dry-run do not work together with --from. To see what a backup contains, run 'ninebark archive list'");
     }
-    var scope = ArchiveOptions.scope(address, time);
+    var scope = restorePoint.addTo(ArchiveOptions.scope(address, time));
     var loss =
         "--overwrite destroys what differs from the backup; a restore without it names that.";
     if (overwrite && !yes && !Terminal.confirms(loss + " Start?")) {
