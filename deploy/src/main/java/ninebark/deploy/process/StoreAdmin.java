@@ -99,6 +99,12 @@ final class StoreAdmin {
   final StatusCollector status;
   final HttpServer listener;
 
+  /**
+   * False until the data folder names the addresses of this start. The listener opens earlier, and
+   * a script that has waited for readiness would otherwise be sent to those of the previous start.
+   */
+  private volatile boolean isPublished;
+
   StoreAdmin(Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3)
       throws IOException, ConfigException {
     config = inputs.config();
@@ -138,6 +144,7 @@ final class StoreAdmin {
     gateway.minio().setReport(new ServerReport(status, this::reasonsNotReady, Version.ofBuild()));
     resources.add(() -> listener.close(Duration.ZERO));
     resources.add(localServer().publish());
+    isPublished = true;
   }
 
   void start() {
@@ -368,6 +375,9 @@ final class StoreAdmin {
   }
 
   private List<String> reasonsNotReady() {
+    if (!isPublished) {
+      return List.of("the server is starting");
+    }
     var reasons = new ArrayList<String>();
     try {
       data.index.query(new Query.ReadGcWatermark());
