@@ -43,6 +43,11 @@ final class CommandOutput {
 
   /** Runs a command and returns its lines, of which each is reacted to before the next. */
   static List<String> lines(Consumer<String> reaction, String... arguments) {
+    return lines(0, reaction, arguments);
+  }
+
+  /** The same for a command that must end with this exit code. */
+  static List<String> lines(int exitCode, Consumer<String> reaction, String... arguments) {
     var lines = new ArrayList<String>();
     var line = new ByteArrayOutputStream();
     var out =
@@ -58,7 +63,7 @@ final class CommandOutput {
             }
           }
         };
-    run(out, 0, arguments);
+    run(out, exitCode, arguments);
     return lines;
   }
 

@@ -40,7 +40,7 @@ class ReplaceDiskIT {
       for (var drive : folders.subList(0, 2)) {
         assertThat(replace(store.pages(), drive).getLast())
             .isEqualTo("You may replace the next one.");
-        assertThat(run(store.pages(), drive, List.of(), _ -> {}))
+        assertThat(run(store.pages(), drive, 1, List.of(), _ -> {}))
             .describedAs("the same command again")
             .containsExactly(
                 "A drive of this store takes about 60 s to rebuild.",
@@ -71,6 +71,7 @@ class ReplaceDiskIT {
     return run(
         store,
         drive,
+        0,
         List.of("--yes"),
         line -> {
           if (line.contains("Empty the folder " + drive)) {
@@ -80,12 +81,12 @@ class ReplaceDiskIT {
   }
 
   private static List<String> run(
-      AdminPages store, Path drive, List<String> options, Consumer<String> reaction)
+      AdminPages store, Path drive, int exitCode, List<String> options, Consumer<String> reaction)
       throws IOException {
     var command = new ArrayList<>(List.of("disk", "replace", idOf(store, drive)));
     command.addAll(List.of("--admin", store.admin().getAuthority()));
     command.addAll(options);
-    return CommandOutput.lines(reaction, command.toArray(String[]::new));
+    return CommandOutput.lines(exitCode, reaction, command.toArray(String[]::new));
   }
 
   private static void empty(Path drive) {

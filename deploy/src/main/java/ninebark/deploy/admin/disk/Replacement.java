@@ -70,7 +70,8 @@ final class Replacement {
             "Disk %s at %s works. Release it? If you have just replaced its drive, you are done."
                 .formatted(shortId(old), old.drive().folder()))) {
       print("Disk " + shortId(old) + " stays in use. To release it: add --yes");
-      return CommandLine.ExitCode.OK;
+      // A script must not conclude that the drive can be pulled.
+      return CommandLine.ExitCode.SOFTWARE;
     }
     release();
     var now = disk(status());
