@@ -3,7 +3,6 @@ package ninebark.deploy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,8 +11,6 @@ import java.util.function.Predicate;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.process.ClusterIndex;
 import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.ConfigFile;
-import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.ReplicaConfig;
 import ninebark.deploy.setup.member.Membership;
 import ninebark.deploy.setup.plan.ClusterIdentity;
@@ -53,27 +50,10 @@ final class IndexCommand extends CommandGroup {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   static final class ClusterOption {
-    @Option(
-        names = "--config",
-        paramLabel = "FILE",
-        description =
-            "Configuration file of the server (default: /etc/ninebark/ninebark.yaml, if there is"
-                + " one). It must have the role gateway or index.")
-    private Optional<Path> file = Optional.empty();
-
-    @Option(
-        names = "--data",
-        paramLabel = "DIR",
-        description = "Data folder of the server (default: as in the configuration).")
-    private Optional<Path> folder = Optional.empty();
-
-    /** One of several equal machines has its cluster in the data folder, not in the file. */
-    private NinebarkConfig config() throws IOException, ConfigException {
-      return Membership.configure(ConfigFile.ofServer(file, folder));
-    }
+    @CommandLine.Mixin private ServerOptions server;
 
     void requireSeparateRoles() throws IOException, ConfigException {
-      if (Membership.read(config().data()).isPresent()) {
+      if (Membership.read(server.config().data()).isPresent()) {
         throw new IOException(
             "the index replicas of equal machines follow the list of members, so use 'ninebark node"
                 + " invite' or 'ninebark node remove' instead");
@@ -81,10 +61,10 @@ final class IndexCommand extends CommandGroup {
     }
 
     ClusterIndex replicas() throws IOException, ConfigException {
-      var config = config().cluster();
+      var config = server.config().cluster();
       if (config.indexReplicas().isEmpty()) {
         throw new ConfigException(
-            file.map(Path::toString).orElse("configuration"),
+            server.source(),
             List.of(
                 "cluster.index-replicas: found none, expected the replicas of a cluster; the index"
                     + " of a single server has one replica and one partition"));
@@ -97,7 +77,7 @@ final class IndexCommand extends CommandGroup {
     }
 
     PartitionList partitions(Index index) throws IOException, ConfigException {
-      return PartitionList.read(index, config().cluster().partitionLimits());
+      return PartitionList.read(index, server.config().cluster().partitionLimits());
     }
 
     PartitionedIndex index() throws IOException, ConfigException {

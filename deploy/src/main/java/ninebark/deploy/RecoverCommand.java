@@ -3,7 +3,6 @@ package ninebark.deploy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -25,7 +24,6 @@ import ninebark.deploy.process.OpenResources;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.member.FirstMember;
@@ -107,26 +105,12 @@ final class RecoverCommand extends CommandGroup {
         "    --tier COLD=https://s3.example.org/cold --tier-profile COLD=cold",
         ""
       })
-  int store(
-      @Option(
-              names = "--data",
-              paramLabel = "DIR",
-              description = "Data folder of the server (default: as in the configuration).")
-          Optional<Path> folder,
-      @Option(
-              names = "--config",
-              paramLabel = "FILE",
-              description =
-                  "Configuration file of the server (default: /etc/ninebark/ninebark.yaml, if"
-                      + " there is one).")
-          Optional<Path> file,
-      @Mixin RecoverySources sources)
-      throws Exception {
+  int store(@Mixin ServerOptions server, @Mixin RecoverySources sources) throws Exception {
     var request = sources.request(environment);
     try {
-      var config = Membership.configure(ConfigFile.ofServer(file, folder));
-      boolean isNamed = folder.isPresent() || file.isPresent();
-      var running = LocalServer.find(Optional.of(config.data()).filter(_ -> isNamed), environment);
+      var config = server.config();
+      var running =
+          LocalServer.find(Optional.of(config.data()).filter(_ -> server.isPresent()), environment);
       if (running.isPresent()) {
         return dialog(running.get()).recover(request);
       }
@@ -247,24 +231,12 @@ final class RecoverCommand extends CommandGroup {
         ""
       })
   int index(
-      @Option(
-              names = "--data",
-              paramLabel = "DIR",
-              description = "Data folder with the lost index (default: as in the configuration).")
-          Optional<Path> folder,
-      @Option(
-              names = "--config",
-              paramLabel = "FILE",
-              description =
-                  "Configuration file of the server, with its storage nodes if it has some"
-                      + " (default: /etc/ninebark/ninebark.yaml, if there is one).")
-          Optional<Path> file,
+      @Mixin ServerOptions server,
       @Option(
               names = "--without",
               paramLabel = "NODE",
               description =
-                  "A storage node that is lost for good; its data is given up. May be"
-                      + " repeated.")
+                  "A storage node that is lost for good. The recovery goes on without its shards. May be repeated.")
           List<String> lost,
       @Option(names = "--dry-run", description = "Only print what would be recovered.") boolean dry,
       @Option(names = "--list", description = "Print each object that is newer than the snapshot.")
@@ -273,7 +245,7 @@ final class RecoverCommand extends CommandGroup {
       throws Exception {
     NinebarkConfig config;
     try {
-      config = Membership.configure(ConfigFile.ofServer(file, folder));
+      config = server.config();
       if (config.cluster().nodes().isEmpty()) {
         var mirror = recoverFromMirror(config, dry);
         if (mirror.isPresent()) {

@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
       "  cancel DISK   stop draining a disk and keep it",
       "  remove DISK   remove a disk that is drained, or that has failed and whose data other disks",
       "                have taken over",
-      "  fail DISK     give up a disk that is offline: its data is restored on other disks now,",
-      "                instead of after the grace period (repair.grace)",
+      "  fail DISK     declare an offline disk lost for good, so that its data is rebuilt on other",
+      "                disks now, instead of after the grace period (repair.grace)",
       "",
       "DISK is the folder of the disk, such as /mnt/d1, or its id or the beginning of that."
     })

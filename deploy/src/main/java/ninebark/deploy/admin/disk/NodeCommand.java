@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
       "  cancel NODE         stop draining a node and keep it",
       "  remove NODE         remove a node whose disks are drained, or have failed and whose data",
       "                      other nodes have taken over",
-      "  fail NODE           give up a node that is offline: its data is restored on other nodes"
-          + " now",
+      "  fail NODE           declare an offline node lost for good, so that its data is rebuilt on",
+      "                      other nodes now",
       "",
       "To see the progress: 'ninebark disk list'."
     })

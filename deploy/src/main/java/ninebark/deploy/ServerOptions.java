@@ -1,0 +1,46 @@
+package ninebark.deploy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.member.Membership;
+import picocli.CommandLine.Option;
+
+/** The options by which a command finds the files of a server on this machine that need not run. */
+final class ServerOptions {
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description =
+          "Configuration file of the server (default: /etc/ninebark/ninebark.yaml, if there is"
+              + " one). In a cluster with separate roles, use that of a gateway or an index"
+              + " replica.")
+  private Optional<Path> file = Optional.empty();
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "Data folder of the server (default: as in the configuration).")
+  private Optional<Path> folder = Optional.empty();
+
+  /**
+   * Returns the server's configuration. For one of several equal machines, it includes the cluster,
+   * which such a machine keeps in its data folder instead of the file.
+   */
+  NinebarkConfig config() throws IOException, ConfigException {
+    return Membership.configure(ConfigFile.ofServer(file, folder));
+  }
+
+  /** Returns false if the user has given neither option. */
+  boolean isPresent() {
+    return file.isPresent() || folder.isPresent();
+  }
+
+  /** Returns the name by which an error refers to the configuration. */
+  String source() {
+    return file.map(Path::toString).orElse("configuration");
+  }
+}
