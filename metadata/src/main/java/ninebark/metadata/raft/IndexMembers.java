@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -319,6 +320,12 @@ public final class IndexMembers implements AutoCloseable {
       requireUnused(peer);
     }
     requireMajority(current, target, joiner.map(IndexPeer::id));
+    if (joiner.isPresent()) {
+      // The leader learns how far a replica is only when the replica acknowledges a new entry. So
+      // without one, it would wait for ever for a replica that has the log from a failed attempt.
+      // The early time leaves the clock of the index as it is.
+      var _ = commitNoOp(InstantSource.fixed(Instant.EPOCH));
+    }
     var next = nextMembers(current, target);
     setMembers(current, next);
     if (next.size() > target.size()) {
@@ -406,7 +413,11 @@ public final class IndexMembers implements AutoCloseable {
     }
   }
 
-  /** Requires that the joining replica runs, belongs to this group, and was never a member. */
+  /**
+   * Requires that the joining replica runs, belongs to this group, and does not count itself as a
+   * member. It may know the other members already, because it receives the log before it is added
+   * and keeps that log if the attempt fails.
+   */
   private void requireUnused(RaftPeer joiner) throws IOException {
     GroupInfoReply found;
     try {
@@ -418,7 +429,7 @@ public final class IndexMembers implements AutoCloseable {
               .formatted(joiner.getId(), joiner.getAddress()),
           e);
     }
-    if (!found.getGroup().getPeers().isEmpty()) {
+    if (found.getGroup().getPeer(joiner.getId()) != null) {
       throw new IOException(
           ("replica %s at %s: was already a member of an index; a joining member"
                   + " starts with an empty folder")

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +44,9 @@ class MembersTest {
 
   /** Name of Ratis' hook in front of each received chunk of a snapshot. */
   private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
+
+  /** Name of Ratis' hook between the appending of received entries and the reply to the leader. */
+  private static final String ENTRIES_APPENDED = "RaftServerImpl.appendEntries.logComplete";
 
   @TempDir Path folder;
 
@@ -317,6 +321,61 @@ class MembersTest {
         log.detachAppender(appender);
         joiner.kill();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_replica_that_received_the_log_in_a_failed_attempt_is_added_later(boolean restarts)
+      throws Exception {
+    try (var group = new TestGroup(folder, 2, IndexLimits.DEFAULT)) {
+      var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
+      var joining = new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT);
+      group.open("r1", new ReplicaMembership.InitialMember(founders, "r1", TestGroup.PLAINTEXT));
+      group.leader();
+      group.open("r2", joining);
+      failToAddSecondReplica(group);
+      if (restarts) {
+        group.stop("r2");
+        group.open("r2", joining);
+      }
+
+      try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
+        assertThat(ids(members)).containsExactly("r1");
+        members.add(group.group.peer("r2"));
+        assertThat(ids(members)).containsExactly("r1", "r2");
+      }
+      group.commonHash();
+    }
+  }
+
+  /** Lets r2 append entries of the leader r1, but holds back its reply until r1 has given it up. */
+  private static void failToAddSecondReplica(TestGroup group) throws Exception {
+    var peers = group.group.peers().stream().map(IndexGroup::raftPeer).toList();
+    var givenUp = new CompletableFuture<Void>();
+    CodeInjectionForTesting.put(
+        ENTRIES_APPENDED,
+        (replica, _, _) -> {
+          if (peers.getLast().getId().equals(replica)) {
+            givenUp.join();
+          }
+          return true;
+        });
+    try (var client = LeaderClient.open(group.group, TestGroup.PLAINTEXT)) {
+      TestGroup.awaitPatiently(
+          "entries in the log of r2",
+          () -> {
+            try {
+              var reply = client.setMembers(peers.getFirst().getId(), peers.subList(0, 1), peers);
+              assertThat(reply.isSuccess()).isFalse();
+            } catch (IOException _) {
+              // The leader has given r2 up.
+            }
+            return memberships(group.replica("r2")).isEmpty() ? null : true;
+          });
+    } finally {
+      CodeInjectionForTesting.remove(ENTRIES_APPENDED);
+      givenUp.complete(null);
     }
   }
 
