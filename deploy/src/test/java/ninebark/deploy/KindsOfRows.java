@@ -15,6 +15,7 @@ import ninebark.metadata.rows.DamagedRowException;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.GarbageRow;
 import ninebark.metadata.rows.IdentityRow;
+import ninebark.metadata.rows.LedgerRows;
 import ninebark.metadata.rows.MarkerRow;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.ObjectRow;
@@ -30,9 +31,12 @@ final class KindsOfRows {
   private final Map<String, BiConsumer<byte[], byte[]>> decoders = new TreeMap<>();
 
   KindsOfRows() throws IllegalAccessException {
-    for (var field : RecordRow.class.getFields()) {
-      var format = (RecordRow<?>) field.get(null);
-      decoders.put(format.what(), format::decode);
+    for (var holder : List.of(RecordRow.class, LedgerRows.class)) {
+      for (var field : holder.getFields()) {
+        if (field.get(null) instanceof RecordRow<?> format) {
+          decoders.put(format.what(), format::decode);
+        }
+      }
     }
     decoders.put("annotation", AnnotationRow::decode);
     decoders.put("garbage", GarbageRow::decode);

@@ -7,11 +7,13 @@ import static ninebark.deploy.TestStore.ROOT;
 import java.net.URI;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.gateway.client.S3Client;
+import ninebark.metadata.ClosedGroups;
 import ninebark.metadata.Command;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -120,6 +122,8 @@ record SampleWriter(ReleaseSample sample) {
                   Precondition.NONE,
                   new ObjectKey("another"),
                   upload));
+      // A removal of placement groups leaves this row, also when it is complete.
+      var _ = cluster.index.submit(new Command.CloseGroups(new ClosedGroups(1, List.of())));
       for (var partition : cluster.index.partitions()) {
         var _ = partition.submit(new Command.TrimPartition(1));
       }
