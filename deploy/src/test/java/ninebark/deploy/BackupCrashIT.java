@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.BackupCommand;
@@ -350,6 +351,13 @@ class BackupCrashIT {
         Duration.ofNanos(System.nanoTime() - began).toSeconds(),
         printed);
     assertThat(printed).startsWith("0 ");
-    assertThat(proxy.requests).hasSizeBetween(1, 500);
+    assertThat(proxy.requests.size()).as("%s", requestsByKind()).isBetween(1, 500);
+  }
+
+  /** Counts the requests by their method and the kind of file, such as "GET packs". */
+  private Map<String, Long> requestsByKind() {
+    return proxy.requests.stream()
+        .map(line -> line.replaceFirst(" \\S*?/" + BACKUP + "/?(\\??[a-z-]*).*", " $1"))
+        .collect(Collectors.groupingBy(kind -> kind, Collectors.counting()));
   }
 }
