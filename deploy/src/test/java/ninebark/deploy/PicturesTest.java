@@ -29,7 +29,7 @@ class PicturesTest {
   private static final Path PICTURES = Path.of("target/pictures");
   private static final String BUCKET = "media";
 
-  /** The store refuses requests whose time differs from its clock by 15 minutes. */
+  /** As long as possible: the store refuses requests whose time differs by 15 minutes or more. */
   private static final int CHART_MINUTES = 14;
 
   @TempDir Path folder;

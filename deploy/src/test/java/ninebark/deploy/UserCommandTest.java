@@ -100,7 +100,7 @@ class UserCommandTest {
   @Test
   void a_disabled_user_gets_no_new_key() {
     user(0, "add", "former", "--policy", "readonly");
-    user(0, "disable", "former");
+    assertThat(user(0, "disable", "former")).contains("former are refused");
     assertThat(user(1, "rotate-key", "former")).doesNotContain("secret key");
     assertThat(user(0, "list")).containsOnlyOnce("former").contains("disabled", "never");
   }

@@ -40,8 +40,7 @@ public final class AccessExplainer {
   private static final Optional<String> ANY_OBJECT = Optional.of("*");
 
   private static final Authorizer.Decision DISABLED =
-      new Authorizer.Decision.Deny(
-          false, "because it is disabled: no access key works that it could use");
+      new Authorizer.Decision.Deny(false, "because it is disabled: it has no active access key");
 
   private final RequestAuthorizer authorizer;
   private final Identities identities;

@@ -101,7 +101,9 @@ public final class AdminConnection implements AutoCloseable {
         throw new IOException(endpoint.getAuthority() + " has closed the connection", untrusted);
       }
       throw new IOException(
-          "the certificate of %s is not accepted: %s; name the file of its authority with --ca or %s"
+          ("the certificate of %1$s is not accepted: %2$s. If it comes from a private authority,"
+                  + " give a command the authority's certificate with --ca or %3$s. A server"
+                  + " needs %3$s in its own environment, and a restart")
               .formatted(endpoint.getAuthority(), Failures.describe(untrusted), BUNDLE_VARIABLE),
           untrusted);
     }

@@ -201,7 +201,9 @@ final class FeatureLevelGate implements AutoCloseable {
     index.submit(new Command.RaiseFeatureLevel(features.level()));
     clusterLevel = features.level();
     refusalEnd = Deadline.after(Duration.ZERO);
-    LOG.info("the index uses feature level {}; older releases cannot return", clusterLevel);
+    LOG.info(
+        "the index uses the formats of feature level {}, which older releases cannot read",
+        clusterLevel);
   }
 
   /** Returns the state of the upgrade to this release. */

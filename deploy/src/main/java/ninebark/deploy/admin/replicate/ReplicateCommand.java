@@ -160,7 +160,7 @@ public final class ReplicateCommand extends CommandGroup {
   /** Returns the lines about all buckets that get versioning: here, there and later. */
   private static List<String> versioningNotice(List<String> unversioned, BucketPatterns buckets) {
     var lines = new ArrayList<>(VersioningNotice.of(unversioned));
-    lines.add("The replicated buckets get versioning at the second site.");
+    lines.add("The replicated buckets get versioning at the target too.");
     if (buckets.areAll()) {
       lines.add("Buckets that are created later get versioning when their replication starts.");
     }

@@ -305,12 +305,14 @@ public final class UserCommand extends CommandGroup {
   void disable(@Parameters(paramLabel = "NAME", description = "Name of the user.") String name)
       throws IOException, InterruptedException {
     setStatus(name, "Inactive");
+    print("The access keys of %s are refused from now on.%n".formatted(name));
   }
 
   @Command(name = "enable", description = "Accept the user's access keys again.")
   void enable(@Parameters(paramLabel = "NAME", description = "Name of the user.") String name)
       throws IOException, InterruptedException {
     setStatus(name, "Active");
+    print("The access keys of %s are accepted again.%n".formatted(name));
   }
 
   @Command(
@@ -319,6 +321,7 @@ public final class UserCommand extends CommandGroup {
   void remove(@Parameters(paramLabel = "NAME", description = "Name of the user.") String name)
       throws IOException, InterruptedException {
     remove(gateway.client(), name);
+    print("The user %s is removed. Its objects stay.%n".formatted(name));
   }
 
   private static void remove(GatewayClient client, String name)

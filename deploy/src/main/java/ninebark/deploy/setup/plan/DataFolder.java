@@ -207,8 +207,9 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
               .toList();
       if (names.contains(".minio.sys")) {
         return Optional.of(
-            "the data of MinIO, which only MinIO can read (start it there, Ninebark on an empty"
-                + " folder, and copy with 'ninebark migrate', as deploy/docs/start/MIGRATE.md shows)");
+            "the data of MinIO (Ninebark cannot read it; to keep it, leave MinIO running on this"
+                + " folder, start Ninebark on an empty one, and copy the objects with 'ninebark"
+                + " migrate', as deploy/docs/start/MIGRATE.md shows)");
       }
       if (LocalDisks.identity(folder).isPresent()) {
         return Optional.of("one disk of a store with several (name the folders of all its disks)");

@@ -118,8 +118,9 @@ public final class Migration {
     }
     if (!buckets.isEmpty()) {
       report.accept(
-          "Objects become private, STANDARD and encrypted as their bucket says. Their ACLs, KMS"
-              + " keys, annotations and the checksums of clients are not copied.");
+          "Copied objects get the storage class STANDARD and the encryption of their bucket. Their"
+              + " ACLs, KMS keys, annotations and the checksums of clients are not copied, so only"
+              + " the policies of buckets and users decide who may read them.");
     }
     if (!finished.isEmpty()) {
       report.accept(
