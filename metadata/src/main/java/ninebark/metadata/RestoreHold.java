@@ -30,6 +30,7 @@ public record RestoreHold(Index index) {
   private static final String IDENTITY_EPOCH = "identity-epoch";
   private static final String LAST_BUCKET = "last-bucket";
   private static final String TIERS = "tier/";
+  private static final String RECEIVED = "received/";
   private static final String BACKUP_MISSING = "recovery/backup-missing";
   private static final String YES = "yes";
   private static final int BUCKETS_PAGE = 1_000;
@@ -146,6 +147,27 @@ public record RestoreHold(Index index) {
 
   public void setTierRestored(String tier, boolean isRestored) throws IOException {
     save(ROWS + TIERS + tier, isRestored ? YES : "");
+  }
+
+  /**
+   * Returns the text with which the restores of this hold have described what they took from an
+   * archive.
+   *
+   * @param tier empty for the backup
+   */
+  public Optional<String> received(Optional<String> tier) throws IOException {
+    return index.query(new Query.ListReports(receivedRow(tier))).stream()
+        .map(Report::text)
+        .findFirst();
+  }
+
+  public void setReceived(Optional<String> tier, String text) throws IOException {
+    save(receivedRow(tier), text);
+  }
+
+  /** Ends with a slash, so that no name is a prefix of another. */
+  private static String receivedRow(Optional<String> tier) {
+    return ROWS + RECEIVED + tier.orElse("backup") + "/";
   }
 
   /** Forgets which tiers were restored, because the index was replaced since. */

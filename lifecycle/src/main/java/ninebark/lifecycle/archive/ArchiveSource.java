@@ -17,11 +17,16 @@ import ninebark.storagenode.Stripes;
 
 /** The store from which an archive is written. */
 public record ArchiveSource(
-    UUID store, Index index, Stripes stripes, StoreIdentities identities, Optional<String> tier) {
+    UUID store,
+    Index index,
+    Stripes stripes,
+    StoreIdentities identities,
+    Optional<String> tier,
+    Optional<TierOptions> tierOptions) {
 
   /** Creates the source of an archive with all versions. */
   public ArchiveSource(UUID store, Index index, Stripes stripes, StoreIdentities identities) {
-    this(store, index, stripes, identities, Optional.empty());
+    this(store, index, stripes, identities, Optional.empty(), Optional.empty());
   }
 
   /**
@@ -29,7 +34,13 @@ public record ArchiveSource(
    * folder.
    */
   public ArchiveSource ofTier(String name) {
-    return new ArchiveSource(idOfTier(store, name), index, stripes, identities, Optional.of(name));
+    return new ArchiveSource(
+        idOfTier(store, name), index, stripes, identities, Optional.of(name), Optional.empty());
+  }
+
+  /** Returns the source of a tier whose catalog also carries the tier's options. */
+  public ArchiveSource with(TierOptions options) {
+    return new ArchiveSource(store, index, stripes, identities, tier, Optional.of(options));
   }
 
   /** Returns the id that the manifests of a store's tier have in place of the store's id. */

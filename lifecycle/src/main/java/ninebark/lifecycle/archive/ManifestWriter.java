@@ -653,7 +653,8 @@ public final class ManifestWriter {
               : records.add(
                   ArchiveFormat.IDENTITIES,
                   new StoreSettings.IdentityDocuments(source.identities().export()));
-      return new StoreSettings(described, epoch, identities, lastBucket);
+      var tierOptions = source.tierOptions().filter(_ -> isRedundant);
+      return new StoreSettings(described, epoch, identities, lastBucket, tierOptions);
     }
 
     private StoreSettings.OfBucket describe(Bucket bucket) throws IOException {

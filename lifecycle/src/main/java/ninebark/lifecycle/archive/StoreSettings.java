@@ -2,6 +2,7 @@ package ninebark.lifecycle.archive;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.metadata.Bucket;
@@ -15,12 +16,14 @@ import ninebark.storagenode.record.Since;
  * @param identities holds the documents of all identities, with their secrets
  * @param lastBucket the highest id that the store had given to a bucket before it listed these
  *     buckets, so a missing bucket with an id up to this was deleted; 0 at feature level 1
+ * @param tierOptions empty in a backup, and at feature level 1
  */
 public record StoreSettings(
     List<OfBucket> buckets,
     long identityEpoch,
     List<PackRange> identities,
-    @Since(2) long lastBucket) {
+    @Since(2) long lastBucket,
+    @Since(2) Optional<TierOptions> tierOptions) {
   /**
    * A bucket, with the places of its documents.
    *

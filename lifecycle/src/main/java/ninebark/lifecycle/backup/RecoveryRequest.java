@@ -32,14 +32,12 @@ public record RecoveryRequest(
     return new RecoveryRequest(backup, tiers, moment, rootKey, all, skipsTierData);
   }
 
+  RestoreScope scope() {
+    return new RestoreScope(moment, Optional.empty(), "");
+  }
+
   RestoreRequest restoreOf(ProviderAccess from, Optional<String> tier) {
-    return new RestoreRequest(
-        from,
-        new RestoreScope(moment, Optional.empty(), ""),
-        rootKey,
-        false,
-        tier,
-        tier.isPresent());
+    return new RestoreRequest(from, scope(), rootKey, false, tier, tier.isPresent());
   }
 
   /** Omits the secrets. */

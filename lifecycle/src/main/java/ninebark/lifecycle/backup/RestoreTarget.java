@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import ninebark.lifecycle.archive.StoreIdentities;
+import ninebark.lifecycle.archive.TierOptions;
 import ninebark.metadata.Index;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeKind;
@@ -31,6 +32,9 @@ public record RestoreTarget(
   /** Makes the archive of a remote tier a paused tier of this store. */
   public interface TakeOver {
     void takeOver(String name, ProviderAccess access, Provider provider) throws IOException;
+
+    /** Gives a tier that was taken over those of its saved options that are not set here. */
+    default void addOptions(String name, TierOptions saved) throws IOException {}
 
     /** Returns true if the operator lets this tier have the only copy of locked versions. */
     default boolean takesLocked(String name) {

@@ -63,7 +63,8 @@ record SavedSettings(
               + ", so the users and the settings of all buckets are not restored. An earlier restore point may have them; see --at");
       var others = others(archive, manifest);
       return new SavedSettings(
-          new StoreSettings(reconstruct(archive, manifest, others, problems), 0, List.of(), 0),
+          new StoreSettings(
+              reconstruct(archive, manifest, others, problems), 0, List.of(), 0, Optional.empty()),
           false,
           Optional.empty(),
           documentsOf(archive, others));

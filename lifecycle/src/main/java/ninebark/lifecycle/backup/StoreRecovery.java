@@ -62,11 +62,12 @@ final class StoreRecovery implements AutoCloseable {
       transcript.note("No backup is known. If the store had one, repeat the command with --from.");
     }
     var copies = new TierCopies(!request.skipsTierData());
+    var leftovers = new Leftovers(target.index(), request.scope(), transcript);
     var tiers = takeOverTiers(copies);
     if (backup.isPresent()) {
       transcript.note("The backup at " + backup.get() + ":");
       var restore = restore(backup.get(), Optional.empty());
-      restore.run(copies);
+      restore.run(copies, leftovers);
       tiers.values().forEach(tier -> tier.setBackup(restore.manifest()));
       if (copies.damagedCount() > 0) {
         transcript.note(
@@ -79,9 +80,10 @@ final class StoreRecovery implements AutoCloseable {
     if (backup.isEmpty() || request.moment().isEmpty()) {
       for (var tier : tiers.entrySet()) {
         transcript.note("The tier " + tier.getKey() + ":");
-        tier.getValue().run(copies);
+        tier.getValue().run(copies, leftovers);
       }
     }
+    leftovers.report();
     for (var id : request.restorePoints()) {
       if (restores.stream().noneMatch(restore -> restore.hasUsed(id))) {
         transcript.problem(

@@ -19,16 +19,25 @@ import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.RestorePointSearch;
 import ninebark.lifecycle.archive.StoreSettings;
+import ninebark.lifecycle.archive.TierOptions;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
+import ninebark.storagenode.provider.ReadRefusedException;
 import ninebark.storagenode.units.Amounts;
 
 /** One restore. It is idempotent, and removes nothing that the archive lacks. Threads: one. */
 final class StoreRestore {
   private static final int IDENTITIES_PER_COMMIT = 100;
+
+  /** The hold records this in place of a digest once it has received different restore points. */
+  private static final String SEVERAL = "several";
+
+  /** Follows the digest in the hold if the operator had to choose a restore point. */
+  private static final String CHOSEN = " chosen";
 
   private final RestoreTarget target;
   private final RestoreRequest request;
@@ -38,6 +47,8 @@ final class StoreRestore {
   private final RestoreHold hold;
   private final Set<RestorePointId> usedRestorePoints = new HashSet<>();
   private List<RestorePointId> choices = List.of();
+  private boolean isChosen;
+  private boolean hasNotedMissingOptions;
   private RestoreSample sample = RestoreSample.all();
   private Optional<Manifest> restored = Optional.empty();
   private Optional<Manifest> backup = Optional.empty();
@@ -72,8 +83,27 @@ final class StoreRestore {
     var newest = find(new RestoreScope(Optional.empty(), Optional.empty(), ""), _ -> {}, _ -> {});
     adoptRootKey();
     placeHold();
-    target.tiers().takeOver(name, request.from(), archive.provider());
+    takeOver(name, newest);
     copies.add(name, archive, newest);
+  }
+
+  private void takeOver(String tier, Manifest manifest) throws IOException {
+    target.tiers().takeOver(tier, request.from(), archive.provider());
+    Optional<TierOptions> options;
+    try {
+      options = archive.settings(manifest).tierOptions();
+    } catch (DamagedObjectException | ReadRefusedException _) {
+      // The tier's data can still stay where it is.
+      options = Optional.empty();
+    }
+    if (options.isPresent()) {
+      target.tiers().addOptions(tier, options.get());
+    } else if (!hasNotedMissingOptions) {
+      hasNotedMissingOptions = true;
+      transcript.note(
+          "tier %s: its catalog does not show its --storage-class, --minimum-age and --price. If it had any, set them with 'ninebark tier add'"
+              .formatted(tier));
+    }
   }
 
   /** Returns the newest manifest that this store has itself written to the archive. */
@@ -126,23 +156,32 @@ final class StoreRestore {
   }
 
   void run() throws IOException, InterruptedException {
-    run(new TierCopies(false));
+    var leftovers = new Leftovers(target.index(), request.scope(), transcript);
+    long earlierProblemCount = transcript.problemCount();
+    run(new TierCopies(false), leftovers);
+    leftovers.report();
+    hold.setUnfinished(transcript.problemCount() > earlierProblemCount);
   }
 
   /**
    * @param copies the data that stays in tiers instead of being downloaded from this archive
+   * @param leftovers learns which data this archive has supplied
    */
-  void run(TierCopies copies) throws IOException, InterruptedException {
+  void run(TierCopies copies, Leftovers leftovers) throws IOException, InterruptedException {
     long earlierProblemCount = transcript.problemCount();
     var scope = request.scope();
     var own = ownHead();
     var manifest = find(scope, transcript::note, transcript::problem);
+    boolean hasFallenBack = transcript.problemCount() > earlierProblemCount;
     restored = Optional.of(manifest);
     if (isOfAnotherStore(manifest)) {
       return;
     }
     transcript.note("Restoring the state of " + manifest.time() + ".");
     var records = SavedSettings.read(archive, manifest, transcript::problem);
+    if (hasFallenBack || !records.isIntact()) {
+      leftovers.fallBack();
+    }
     var settings = records.settings();
     var buckets = scope.select(settings);
     var identities = target.identities().withPostponedDeletions(records.kmsKeySource());
@@ -157,12 +196,24 @@ final class StoreRestore {
     placeHold();
     var tier = request.tier().filter(_ -> request.takesOver());
     if (tier.isPresent()) {
-      target.tiers().takeOver(tier.get(), request.from(), archive.provider());
+      takeOver(tier.get(), manifest);
     }
     if (scope.bucket().isEmpty()) {
-      if (records.identities().isPresent()
+      // A store that restores its own archive has newer data of its own, which is meant to stay.
+      boolean isMixed = own.isEmpty() && recordReceived(manifest, leftovers);
+      if (isMixed && records.identities().isPresent() && backup.isEmpty()) {
+        reportLeftoverIdentities(identities);
+      }
+      // The epoch of the backup is unknown if its settings are lost.
+      boolean mayBeRevoked = predatesBackup && earlier.identityEpoch() <= 0;
+      if (records.isIntact()
+          && !mayBeRevoked
           && (!isSameStore || settings.identityEpoch() > earlier.identityEpoch())) {
-        restoreIdentities(identities, request.overwrites() || isSameStore);
+        // Whatever fails now, a later source must be at least as new to supply identities.
+        hold.setIdentityEpoch(Math.max(0, settings.identityEpoch() - 1));
+        if (records.identities().isPresent()) {
+          restoreIdentities(identities, request.overwrites() || isSameStore);
+        }
         if (transcript.problemCount() == earlierProblemCount) {
           hold.setIdentityEpoch(settings.identityEpoch());
         }
@@ -172,7 +223,14 @@ final class StoreRestore {
         state.save(new BackupState.Keep("", manifest.keep().get()));
       }
     }
-    var catalog = Catalog.salvaging(archive, manifest.runs(), transcript::problem);
+    var catalog =
+        Catalog.salvaging(
+            archive,
+            manifest.runs(),
+            damage -> {
+              transcript.problem(damage);
+              leftovers.fallBack();
+            });
     boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
     var places = new VersionOrder(target.index(), archive, manifest, isOwn);
     var cursor =
@@ -193,6 +251,13 @@ final class StoreRestore {
             cursor,
             sample,
             transcript);
+    // A tier then supplies what the backup could not, and with it what was deleted in between.
+    boolean followsFailedBackup =
+        backup.isPresent()
+            ? earlierProblemCount > 0
+            : archive.isTier()
+                && earlier.isUnfinished()
+                && hold.received(Optional.empty()).isPresent();
     for (var saved : buckets) {
       var bucket = new BucketRestore(target, archive, saved, transcript);
       catalog.select(saved.bucket().id(), scope.prefix());
@@ -212,19 +277,35 @@ final class StoreRestore {
       if (prepared.isPresent()) {
         long problemCount = transcript.problemCount();
         var order = bucket.order(prepared.get(), manifest, request);
+        var here = prepared.get().id();
+        leftovers.enter(here);
+        // A tier may still have what was deleted before the restore point of the backup.
+        if (backup.isEmpty()
+            || (leftovers.hasSource(here)
+                ? !order.isObsolete() && !order.isOfUnknownAge()
+                : !predatesBackup && id.value() > earlier.lastBucket())) {
+          leftovers.add(here, new Leftovers.Source(archive, request.tier(), manifest, id, isOwn));
+        }
         if (order.isObsolete() && !request.overwrites()) {
           transcript.note("bucket %s: has nothing newer".formatted(saved.bucket().name()));
         } else {
+          if (followsFailedBackup) {
+            leftovers.mark(here);
+          }
           long addedCount = versions.restoreInto(prepared.get(), order);
           // A tier that looks newer may have been written while the clock was ahead.
           if (addedCount > 0 && backup.isPresent() && order.isOfUnknownAge()) {
+            leftovers.mark(here);
             transcript.problem(
                 "bucket %s: the tier has added %s that the backup lacks, and that your clients had probably deleted if the tier is the older source. Only dates could show which is older, so look at the bucket before you resume"
                     .formatted(saved.bucket().name(), Amounts.count(addedCount, "version")));
           }
         }
         boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
-        if (records.isIntact()) {
+        // If the backup has lost a bucket's settings, an older tier may have a revoked policy.
+        boolean mayBeRevoked =
+            predatesBackup && prepared.get().documents().contains(BucketRestore.RESTORING);
+        if (records.isIntact() && !mayBeRevoked) {
           bucket.finish(prepared.get(), request, order, isWhole);
         }
       } else {
@@ -253,6 +334,36 @@ final class StoreRestore {
       updateOwnBackup(manifest, !isOwn && earlier.covers(RestoreHold.Scope.DISKS) && hasSucceeded);
     }
     finishHold(settings, hasSucceeded);
+  }
+
+  /**
+   * Records the restore point in the hold, and returns true if the store has also received another
+   * restore point of this archive.
+   */
+  private boolean recordReceived(Manifest manifest, Leftovers leftovers) throws IOException {
+    var before = hold.received(request.tier());
+    boolean isMixed = before.filter(text -> !text.startsWith(manifest.digest())).isPresent();
+    boolean wasChosen = before.filter(text -> text.endsWith(CHOSEN)).isPresent();
+    if (isMixed) {
+      leftovers.markRecreated();
+    }
+    // A forgery can have other bytes under the same metadata, which no comparison would find.
+    if (isMixed && wasChosen) {
+      transcript.problem(
+          "this store has received another restore point, and one of them was chosen by hand. It may be forged or from a copy of the server, and its data stays, so recover into a new store");
+    }
+    hold.setReceived(
+        request.tier(),
+        (isMixed ? SEVERAL : manifest.digest()) + (wasChosen || isChosen ? CHOSEN : ""));
+    return isMixed;
+  }
+
+  private void reportLeftoverIdentities(Map<String, String> saved) throws IOException {
+    for (var name : new TreeSet<>(target.identities().export().keySet())) {
+      if (!saved.containsKey(name)) {
+        transcript.problem(Leftovers.describe(name));
+      }
+    }
   }
 
   /**
@@ -314,7 +425,9 @@ final class StoreRestore {
     Manifest found;
     try {
       found = scope.find(archive, ownHead(), notes, problems);
+      isChosen = scope.restorePoint().isPresent();
     } catch (IOException undecided) {
+      isChosen = true;
       found =
           scope
               .withRestorePoint(choiceFor(scope, undecided))
@@ -365,7 +478,6 @@ final class StoreRestore {
                 .reduce(last, Math::max));
       }
     }
-    hold.setUnfinished(!hasSucceeded);
   }
 
   private void adoptRootKey() throws IOException {

@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ninebark.lifecycle.archive.Archive;
+import ninebark.lifecycle.archive.TierOptions;
 import ninebark.lifecycle.backup.PartialBackup;
 import ninebark.lifecycle.backup.RestoreTarget;
 import ninebark.metadata.AccessTier;
@@ -53,6 +54,17 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     require(
         !settings.accessKeyId().isEmpty() && !settings.secret().isEmpty(),
         "expected a permanent access key of the provider");
+    validateOptions(settings);
+    try {
+      require(
+          new URI(settings.url()).getUserInfo() == null,
+          "address: found a user in it, expected https://HOST/BUCKET[/FOLDER]");
+    } catch (URISyntaxException _) {
+      throw new IOException("address: expected https://HOST/BUCKET[/FOLDER]");
+    }
+  }
+
+  private static void validateOptions(Settings settings) throws IOException {
     require(
         settings.providerClass().stream()
             .allMatch(name -> NAME.matcher(name).matches() && !OFFLINE_CLASSES.contains(name)),
@@ -64,13 +76,6 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
         settings.minimumAgeSeconds().stream()
             .allMatch(age -> age >= 0 && age <= MAX_MINIMUM_AGE.toSeconds()),
         "minimum age: expected 0 to 100 years");
-    try {
-      require(
-          new URI(settings.url()).getUserInfo() == null,
-          "address: found a user in it, expected https://HOST/BUCKET[/FOLDER]");
-    } catch (URISyntaxException _) {
-      throw new IOException("address: expected https://HOST/BUCKET[/FOLDER]");
-    }
   }
 
   private static void require(boolean holds, String refusal) throws IOException {
@@ -172,6 +177,17 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
             old.map(Tier::settings).map(settings::or).orElse(settings),
             epoch,
             tiers.clock.instant()));
+  }
+
+  @Override
+  public void addOptions(String name, TierOptions saved) throws IOException {
+    var tier = tiers.require(name);
+    var settings = saved.addTo(tier.settings());
+    if (!settings.equals(tier.settings())) {
+      validateOptions(settings);
+      tiers.save(
+          new Tier(settings, tier.epoch(), tier.stage(), tier.confirmed(), tiers.clock.instant()));
+    }
   }
 
   @Override

@@ -15,6 +15,7 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.lifecycle.archive.PackSizes;
+import ninebark.lifecycle.archive.TierOptions;
 import ninebark.lifecycle.backup.PartialBackup;
 import ninebark.lifecycle.backup.SecondWriterException;
 import ninebark.lifecycle.backup.Transcript;
@@ -86,7 +87,7 @@ final class TierFolder implements AutoCloseable {
     provider =
         tiers.providers.connect(
             tier.access(), Provider.Connector.TIMEOUT, tier.settings().providerClass());
-    var source = setup.source().ofTier(tier.name());
+    var source = setup.source().ofTier(tier.name()).with(TierOptions.of(tier.settings()));
     backup = new PartialBackup(source, tiers.cipher, tier.access(), provider, setup.keep());
   }
 

@@ -116,13 +116,17 @@ final class SmallStore {
   }
 
   void put(String key, String text) throws IOException {
+    put(key, text, "STANDARD");
+  }
+
+  void put(String key, String text, String storageClass) throws IOException {
     var content = new Content.Inline(cipher.encrypt(text.getBytes(UTF_8)));
     var etag = new ETag("%032x".formatted(text.hashCode()));
     index.submit(
         new Command.PutObject(
             bucket(),
             new ObjectKey(key),
-            new NewObject(etag, text.length(), "STANDARD", OWNER, List.of(), List.of(), content),
+            new NewObject(etag, text.length(), storageClass, OWNER, List.of(), List.of(), content),
             Precondition.NONE));
   }
 

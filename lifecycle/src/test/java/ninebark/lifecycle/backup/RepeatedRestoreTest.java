@@ -1,0 +1,223 @@
+package ninebark.lifecycle.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import ninebark.lifecycle.archive.Archive;
+import ninebark.lifecycle.archive.ArchiveFormat;
+import ninebark.lifecycle.archive.Catalog;
+import ninebark.lifecycle.archive.PackRange;
+import ninebark.metadata.BucketName;
+import ninebark.metadata.Command;
+import ninebark.metadata.DocumentName;
+import ninebark.metadata.Query;
+import ninebark.metadata.RestoreHold;
+import ninebark.metadata.Versioning;
+import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.fixture.MemoryProvider;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A restore removes nothing, so its repetition must name what an earlier attempt has left. */
+class RepeatedRestoreTest {
+  private static final String LEFTOVER = "payroll/deleted (version null): is here";
+
+  private final MemoryProvider provider = new MemoryProvider();
+  private final SmallStore lost = SmallStore.empty(provider, List.of(RootKeys.Version.random()), 2);
+  private final Map<String, byte[]> originals = new TreeMap<>();
+  private Instant older = Instant.EPOCH;
+
+  @BeforeEach
+  void backUpTwoObjects() throws IOException {
+    lost.withBucket(Versioning.OFF);
+    lost.put("deleted", "old");
+    lost.put("kept", "old");
+    older = lost.backUp();
+  }
+
+  private Instant deleteAndBackUp() throws IOException {
+    lost.delete("deleted");
+    lost.put("kept", "new");
+    return lost.backUp();
+  }
+
+  private void damage(String prefix) {
+    provider.objects.subMap(prefix, prefix + "~").forEach(originals::putIfAbsent);
+    originals.forEach((name, bytes) -> provider.objects.put(name, new byte[bytes.length]));
+  }
+
+  private void damage(PackRange range) {
+    damage(ArchiveFormat.name(range.pack()));
+    range.mirror().map(ArchiveFormat::name).ifPresent(this::damage);
+  }
+
+  private void repair() {
+    provider.objects.putAll(originals);
+  }
+
+  private static List<String> problems(Transcript.Page report) {
+    return report.lines().stream().filter(line -> line.startsWith("problem")).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void an_object_of_an_older_restore_point_is_named_until_it_is_deleted(boolean resumes)
+      throws Exception {
+    damage(ArchiveFormat.name(deleteAndBackUp()));
+    var store = lost.successor();
+    assertThat(problems(store.restore())).isNotEmpty();
+    repair();
+    if (resumes) {
+      new RestoreHold(store.index).release();
+    }
+    store.now = store.now.plusSeconds(1);
+    store.put("of a client", "new");
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(problems(store.recover(List.of())))
+          .anyMatch(line -> line.contains(LEFTOVER))
+          .noneMatch(line -> line.contains("of a client"));
+    }
+    store.delete("deleted");
+    store.delete("kept");
+    assertThat(problems(store.restore())).isEmpty();
+    assertThat(store.contents()).containsOnlyKeys("kept", "of a client");
+  }
+
+  @Test
+  void an_object_of_an_older_run_of_a_damaged_catalog_is_named() throws Exception {
+    var time = deleteAndBackUp();
+    var manifest = new Archive(provider, lost.cipher).manifests().read(time, 0).manifest();
+    damage(manifest.runs().getLast().table().getFirst());
+    var store = lost.successor();
+    assertThat(problems(store.restore())).isNotEmpty();
+    assertThat(store.contents()).containsKey("deleted");
+    repair();
+
+    var bucket = new RestoreScope(Optional.empty(), Optional.of(SmallStore.BUCKET), "del");
+    assertThat(problems(store.restore(bucket))).singleElement().asString().contains(LEFTOVER);
+    assertThat(problems(store.restore())).singleElement().asString().contains(LEFTOVER);
+  }
+
+  @Test
+  void objects_buckets_and_users_are_named_also_if_the_first_attempt_noticed_nothing()
+      throws Exception {
+    lost.index.submit(new Command.CreateBucket(new BucketName("gone"), SmallStore.OWNER, "here"));
+    lost.backUp();
+    var store = lost.successor();
+    assertThat(problems(store.restore())).isEmpty();
+    var _ = store.identities.add(Map.of("user/revoked", "secret"));
+    lost.index.submit(new Command.DeleteBucket(lost.index.findBucket("gone").orElseThrow().id()));
+    deleteAndBackUp();
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(String.join("\n", problems(store.recover(List.of()))))
+          .contains(LEFTOVER, "bucket gone: is here", "user/revoked: is here");
+    }
+  }
+
+  @Test
+  void a_repetition_succeeds_if_nothing_was_deleted_in_between() throws Exception {
+    lost.put("kept", "new");
+    damage(ArchiveFormat.name(lost.backUp()));
+    var store = lost.successor();
+    assertThat(problems(store.restore())).isNotEmpty();
+    repair();
+
+    assertThat(problems(store.restore())).isEmpty();
+    assertThat(store.contents()).isEqualTo(lost.contents());
+  }
+
+  @Test
+  void an_older_tier_does_not_excuse_an_object_but_a_newer_tier_does() throws Exception {
+    var tier = new MemoryProvider();
+    var _ = lost.writeTier(tier);
+    damage(ArchiveFormat.name(deleteAndBackUp()));
+    var store = lost.successor();
+    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
+    repair();
+    assertThat(problems(store.recoverWithTier(tier))).singleElement().asString().contains(LEFTOVER);
+
+    store.delete("deleted");
+    lost.put("only in the tier", "new", "COLD");
+    var _ = lost.writeTier(tier);
+    store.now = lost.now.plusSeconds(1);
+    assertThat(problems(store.recoverWithTier(tier))).isEmpty();
+    assertThat(store.contents()).containsOnlyKeys("kept", "only in the tier");
+  }
+
+  @Test
+  void an_object_that_a_tier_has_added_to_a_damaged_backup_is_named() throws Exception {
+    var tier = new MemoryProvider();
+    lost.put("deleted", "old", "COLD");
+    var _ = lost.writeTier(tier);
+    deleteAndBackUp();
+    lost.put("large", "damaged");
+    var newest = new Archive(provider, lost.cipher).manifests().read(lost.backUp(), 0).manifest();
+    var catalog = new Catalog(new Archive(provider, lost.cipher), newest.runs(), _ -> {});
+    catalog.select(lost.bucket(), "large");
+    damage(catalog.next().orElseThrow().item().members().getFirst().range());
+    var store = lost.successor();
+    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
+    assertThat(store.contents()).containsKey("deleted");
+    repair();
+
+    assertThat(problems(store.recoverWithTier(tier))).singleElement().asString().contains(LEFTOVER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void an_older_tier_returns_no_revoked_user_or_setting_if_the_backup_has_a_problem(
+      boolean losesSettings) throws Exception {
+    var tier = new MemoryProvider();
+    var policy = DocumentName.of("cors");
+    var _ = lost.identities.add(Map.of("user revoked", "secret"));
+    changeIdentities(lost);
+    lost.index.submit(new Command.PutDocument(lost.bucket(), policy, "revoked"));
+    var _ = lost.writeTier(tier);
+    // A copy has the id and the index of the store, but none of its users.
+    var later = lost.copy(provider);
+    changeIdentities(later);
+    later.index.submit(new Command.DeleteDocument(later.bucket(), policy));
+    var time = later.backUp();
+    if (losesSettings) {
+      var manifest = new Archive(provider, lost.cipher).manifests().read(time, 0).manifest();
+      damage(manifest.settings().getFirst());
+    } else {
+      later.put("added", "new");
+      damage(ArchiveFormat.name(later.backUp()));
+    }
+
+    var store = later.successor();
+    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
+    assertThat(store.identities.export()).isEmpty();
+    assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).isEmpty();
+  }
+
+  private static void changeIdentities(SmallStore store) throws IOException {
+    long epoch = store.index.query(new Query.ReadAccessState(Optional.empty())).identityEpoch();
+    store.index.submit(
+        new Command.ChangeIdentities(epoch, Map.of("user/other", Optional.of("" + epoch))));
+  }
+
+  @Test
+  void a_store_that_has_received_a_chosen_restore_point_never_passes_for_another()
+      throws Exception {
+    // A forgery can have other bytes under the same metadata, which no comparison would find.
+    lost.put("added", "new");
+    lost.backUp();
+    var store = lost.successor();
+    assertThat(problems(store.restoreExactly(lost.idOf(older)))).isEmpty();
+    assertThat(problems(store.restoreExactly(lost.idOf(older)))).isEmpty();
+
+    assertThat(problems(store.restore())).singleElement().asString().contains("a new store");
+    assertThat(problems(store.restoreExactly(lost.idOf(older)))).isNotEmpty();
+  }
+}
