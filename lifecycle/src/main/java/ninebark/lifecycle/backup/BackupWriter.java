@@ -324,8 +324,7 @@ final class BackupWriter {
       var rival = others.newest().or(sent::rival);
       state.save(plan, sent.with(Role.LEAVING, rival));
       // Without a head, the notice borrows the settings of a successor. The store may later
-      // continue
-      // its notice, and must not vouch for what a replaced root key has forged.
+      // continue its notice, and must not vouch for what a replaced root key has forged.
       var successor =
           others.successors().stream()
               .filter(other -> head.isPresent() || isNewestKey(other.keyVersion()))

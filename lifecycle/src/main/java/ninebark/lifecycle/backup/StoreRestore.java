@@ -54,7 +54,8 @@ final class StoreRestore {
   private Optional<Manifest> backup = Optional.empty();
 
   StoreRestore(
-      RestoreTarget target, RestoreRequest request, Provider provider, Transcript transcript) {
+      RestoreTarget target, RestoreRequest request, Provider provider, Transcript transcript)
+      throws IOException {
     this.target = target;
     this.request = request;
     this.transcript = transcript;
@@ -64,10 +65,16 @@ final class StoreRestore {
             .map(HexFormat.of()::parseHex)
             .map(RootKeys.Version::new)
             .toList();
+    // A store that has written to the archive knows which versions of the key were replaced. An
+    // old key file would let their holder forge the newest restore point.
+    boolean prefersOwnKey =
+        request.scope().restorePoint().isEmpty()
+            && ownHead().isPresent()
+            && target.identities().hasRootKey(savedKey);
     archive =
         new Archive(
             provider,
-            savedKey.isEmpty()
+            savedKey.isEmpty() || prefersOwnKey
                 ? target.cipher()
                 : new DataCipher(new RootKeys("--key", savedKey, _ -> {})),
             request.tier());

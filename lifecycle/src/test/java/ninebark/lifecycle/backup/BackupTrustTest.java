@@ -1571,6 +1571,24 @@ class BackupTrustTest {
   }
 
   @Test
+  void an_old_key_file_does_not_make_a_store_trust_a_key_that_it_has_replaced() throws Exception {
+    var secret = new byte[32];
+    var store =
+        SmallStore.empty(provider, List.of(new RootKeys.Version(secret)), 2)
+            .withBucket(Versioning.ENABLED);
+    store.backUp();
+    var forger = store.copy(provider);
+    store.keys.add(SECOND_KEY);
+    forger.put("forged", "text");
+    forger.backUp();
+
+    var all = new RestoreScope(Optional.empty(), Optional.empty(), "");
+    var report = store.restore(all, List.of("00".repeat(secret.length)));
+    assertProblem(report, "a person who knew the old key could have forged it");
+    assertThat(store.contents()).isEmpty();
+  }
+
+  @Test
   void a_tier_that_was_rolled_back_returns_no_deleted_user() throws Exception {
     var store = SmallStore.empty(provider, FIRST_KEY, 2);
     var tier = new MemoryProvider();

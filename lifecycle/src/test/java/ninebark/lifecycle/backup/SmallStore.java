@@ -314,9 +314,16 @@ final class SmallStore {
   }
 
   Transcript.Page restore(RestoreScope scope) throws InterruptedException {
+    return restore(scope, List.of());
+  }
+
+  /**
+   * @param keyFile as in {@link RestoreRequest}
+   */
+  Transcript.Page restore(RestoreScope scope, List<String> keyFile) throws InterruptedException {
     var transcript = new Transcript();
     try {
-      var request = new RestoreRequest(ACCESS, scope, List.of(), false);
+      var request = new RestoreRequest(ACCESS, scope, keyFile, false);
       new StoreRestore(target(), request, provider, transcript).run();
     } catch (IOException failure) {
       if (failure instanceof AmbiguousRestorePointException ambiguous) {
