@@ -8,20 +8,26 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /**
- * Prints a digest of all rows in a folder of RocksDB, for test-upgrade. Changes no file.
+ * Prints a line with a digest of all rows for each folder of RocksDB. Changes no file.
  *
- * <p>Usage: {@code java -cp ninebark.jar RowsDigest.java FOLDER}
+ * <p>Usage: {@code java -cp ninebark.jar RowsDigest.java FOLDER...}
  */
 final class RowsDigest {
   public static void main(String[] arguments) throws Exception {
     RocksDB.loadLibrary();
+    for (var folder : arguments) {
+      System.out.println(digestOf(folder));
+    }
+  }
+
+  private static String digestOf(String folder) throws Exception {
     var families =
-        RocksDB.listColumnFamilies(new Options(), arguments[0]).stream()
+        RocksDB.listColumnFamilies(new Options(), folder).stream()
             .map(ColumnFamilyDescriptor::new)
             .toList();
     var handles = new ArrayList<ColumnFamilyHandle>();
     var digest = MessageDigest.getInstance("SHA-256");
-    try (var db = RocksDB.openReadOnly(arguments[0], families, handles)) {
+    try (var db = RocksDB.openReadOnly(folder, families, handles)) {
       for (var family : handles) {
         try (var rows = db.newIterator(family)) {
           for (rows.seekToFirst(); rows.isValid(); rows.next()) {
@@ -34,6 +40,6 @@ final class RowsDigest {
         }
       }
     }
-    System.out.println(HexFormat.of().formatHex(digest.digest()));
+    return HexFormat.of().formatHex(digest.digest());
   }
 }
