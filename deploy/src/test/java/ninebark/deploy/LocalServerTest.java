@@ -48,6 +48,12 @@ class LocalServerTest {
           .hasMessageContaining("found an S3 endpoint, expected the admin address")
           .message()
           .doesNotContain("<");
+
+      // A server of an older release responds in the same way to a command of this release.
+      var admin = new AdminClient(server.admin(), Optional.empty(), server::key);
+      assertThatThrownBy(() -> admin.query("/of-a-later-release", Map.of()))
+          .isInstanceOf(IOException.class)
+          .hasMessageContainingAll("does not know this command", "older release");
     }
   }
 

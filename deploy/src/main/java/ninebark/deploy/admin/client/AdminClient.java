@@ -142,6 +142,14 @@ public final class AdminClient {
               + ": found an S3 endpoint, expected the admin address of the server, such as"
               + " 127.0.0.1:9001; name it with --admin");
     }
+    if (response.statusCode() == 404 && response.body().equals(AdminServer.UNKNOWN_PATH)) {
+      throw new IOException(
+          "the server at "
+              + endpoint.getAuthority()
+              + " does not know this command, probably because it runs an older release."
+              + " 'ninebark upgrade' shows its release. After you have installed a new release,"
+              + " restart the server");
+    }
     return switch (response.statusCode()) {
       case 200 -> response;
       case 409 -> throw new CommandRefusedException(response.body().strip());

@@ -190,8 +190,10 @@ public final class RestoreCommand implements Callable<Integer> {
       return CommandLine.ExitCode.SOFTWARE;
     }
     var server = gateway.localAdmin();
+    var hold = new HoldDialog(server, this::report);
+    hold.requireSupport();
     int exitCode = backup.restore(server, environment, scope, overwrite, takesOver, this::report);
-    new HoldDialog(server, this::report).remind();
+    hold.remind();
     return exitCode;
   }
 

@@ -8,6 +8,7 @@ import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Writes the records that admin endpoints serve as JSON, and reads them in the command line.
@@ -31,6 +32,7 @@ public final class AdminJson {
           .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
           .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .enable(SerializationFeature.INDENT_OUTPUT)
+          .addModule(new SimpleModule().setDeserializerModifier(new EmptyRecords()))
           .build();
 
   private AdminJson() {}

@@ -56,6 +56,9 @@ public final class AdminServer implements HttpService {
    */
   public static final String DATA_HEADER = "x-ninebark-data";
 
+  /** The response body for a path without an endpoint, which is the same in all releases. */
+  public static final String UNKNOWN_PATH = "not found\n";
+
   private static final int MAX_QUERY_PARAMETERS = 16;
 
   /** Also for uploads and downloads of the web console. */
@@ -171,7 +174,7 @@ public final class AdminServer implements HttpService {
           default -> false;
         };
     if (!exists) {
-      respond(exchange, 404, TEXT, "not found\n");
+      respond(exchange, 404, TEXT, UNKNOWN_PATH);
     } else if (!isRead(exchange)) {
       methodNotAllowed(exchange, "GET, HEAD");
     } else {
