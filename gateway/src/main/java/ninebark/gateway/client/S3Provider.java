@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.gateway.client.S3Client.RequestRefusedException;
@@ -416,8 +417,9 @@ public final class S3Provider implements Provider {
       if (page.isEmptyEnd() && waiting.overlap.isPresent()) {
         page = overlappingPage(prefix, waiting);
       }
+      var objects = hasVersions ? withVerifiedLastName(waiting.objects) : waiting.objects;
       waitedNanos += System.nanoTime() - began;
-      var found = examine(waiting.objects, finder);
+      var found = examine(objects, finder);
       if (found.isPresent()) {
         return found;
       }
@@ -430,6 +432,39 @@ public final class S3Provider implements Provider {
       marker = page.next.get();
       waiting = page;
     }
+  }
+
+  /**
+   * Returns the versions of a page that has a successor. Its last version counts as hidden unless a
+   * single response shows that its name has no other. An intruder can move the last entry of a page
+   * behind the real version, so that the next page skips that version. A planted version would then
+   * look like the only one, and get the extensions of the lock in place of the real one.
+   */
+  private List<Listed> withVerifiedLastName(List<Listed> objects) throws IOException {
+    if (objects.isEmpty() || objects.getLast().isHidden() || isOnlyVersion(objects.getLast())) {
+      return objects;
+    }
+    var last = objects.getLast();
+    return Stream.concat(
+            objects.stream().limit(objects.size() - 1L),
+            Stream.of(new Listed(last.name(), last.length(), last.version(), true)))
+        .toList();
+  }
+
+  private boolean isOnlyVersion(Listed object) throws IOException {
+    var key = address.folder() + object.name();
+    return call(
+        () -> {
+          var page = listing(key, true, "&max-keys=2");
+          Predicate<XmlElement> hasKey =
+              entry -> decoder(page).apply(entry.required("Key")).equals(Optional.of(key));
+          return page.all("DeleteMarker").stream().noneMatch(hasKey)
+              && page.all("Version").stream()
+                  .filter(hasKey)
+                  .map(entry -> entry.optional("VersionId"))
+                  .toList()
+                  .equals(List.of(object.version()));
+        });
   }
 
   @Override

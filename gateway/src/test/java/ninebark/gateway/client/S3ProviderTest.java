@@ -203,6 +203,41 @@ class S3ProviderTest {
   }
 
   /**
+   * The first page ends with a planted version of {@code b}, and the second page skips the real
+   * version, as it does at MinIO if an intruder moves the page's last entry in between.
+   *
+   * @param ofName the entries that a listing of only that name has, each as its kind and its id
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "Version 2, false",
+    "Version 2;Version 3, true",
+    "Version 2;DeleteMarker 3, true",
+    "Version 3, true",
+    "DeleteMarker 2, true"
+  })
+  void the_last_version_of_a_page_counts_as_hidden_unless_its_name_has_no_other(
+      String ofName, boolean isHidden) throws IOException {
+    var entries =
+        ofName
+            .replaceAll("(\\w+) (\\d)", "<$1><Key>b</Key><VersionId>$2</VersionId></$1>")
+            .replace(";", "");
+    try (var provider =
+        responding(
+            200,
+            uri ->
+                uri.contains("prefix=b")
+                    ? "<List>" + entries + "</List>"
+                    : uri.contains("key-marker")
+                        ? page(ENCODED, false, "c", "d")
+                        : page(ENCODED, true, "a", "b"))) {
+      var hidden = new ArrayList<Boolean>();
+      provider.forEach("", "", object -> hidden.add(object.isHidden()));
+      assertThat(hidden).containsExactly(false, isHidden, false, false);
+    }
+  }
+
+  /**
    * Returns a provider whose second page is empty, as at MinIO if the folder is hidden just for
    * that request.
    *

@@ -21,7 +21,8 @@ public interface Provider extends AutoCloseable {
    * One version of an object.
    *
    * @param version present if the bucket has versioning
-   * @param isHidden true if the provider shows another version or a delete marker as current
+   * @param isHidden true if the provider shows another version or a delete marker as current, or if
+   *     the listing may have skipped another version of the name
    */
   record Listed(String name, long length, Optional<String> version, boolean isHidden) {}
 
