@@ -103,6 +103,28 @@ public final class Manifests {
     return hasNewest;
   }
 
+  /**
+   * Returns true if a single response shows that a listing has skipped no name between a manifest
+   * and its predecessor. The notice of a copy of the server is the newest manifest and has an old
+   * state, and no link leads from it to the real store's manifests, whose names lie in that gap.
+   */
+  boolean confirmGap(ManifestListing listing, Instant previous, Instant tip) throws IOException {
+    var response =
+        provider.listAtOnce(
+            ArchiveFormat.MANIFESTS + ArchiveFormat.FIRST_DIGIT, ArchiveFormat.name(previous));
+    boolean hasTip = false;
+    for (var object : response.orElse(List.of())) {
+      var time = ArchiveFormat.manifestOf(object.name());
+      hasTip |= time.equals(Optional.of(tip));
+      if (time.filter(at -> at.isAfter(previous) && at.isBefore(tip))
+          .filter(at -> !listing.entries().containsKey(at) && isAuthentic(at, object.name()))
+          .isPresent()) {
+        return false;
+      }
+    }
+    return hasTip;
+  }
+
   /** Streams the versions of the names after a time, including planted names. */
   public void forEach(Optional<Instant> after, Visitor visitor) throws IOException {
     provider.forEach(

@@ -347,7 +347,8 @@ public final class RestorePointSearch {
     }
     var live = live();
     var matches = matchesOf(live);
-    // A store that has itself written the newest manifest knows its key and its folder.
+    // A store that has itself written the newest manifest knows its key and its folder. It does
+    // not know that the manifest has no successor, because its index may be from a snapshot.
     boolean isOwn = live.stream().anyMatch(trail -> isOwn(trail.chain.tip()));
     boolean hasOlderKey =
         listing.entries().values().stream()
@@ -362,7 +363,7 @@ public final class RestorePointSearch {
                 endOfKey,
                 listing.unreadable().filter(_ -> !isOwn),
                 chains.withheldTip().filter(_ -> !isOwn),
-                isEndUncertain && !isOwn,
+                isEndUncertain || mayHaveSkippedChain(listing),
                 hasOlderKey && !knowsOlderKey && !isOwn,
                 live.stream()
                     .flatMap(trail -> otherFolder(archive, trail.chain.tip().folder()).stream())
@@ -373,6 +374,16 @@ public final class RestorePointSearch {
       throw ambiguous(doubt.get(), matches.isEmpty() ? all : live);
     }
     return matches.getFirst().manifest;
+  }
+
+  /** Returns true if the listing may have skipped a chain that parts just before the only tip. */
+  private boolean mayHaveSkippedChain(ManifestListing listing) throws IOException {
+    if (live().size() != 1) {
+      return false;
+    }
+    var tip = live().getFirst().chain.tip();
+    return tip.previous().isPresent()
+        && !archive.manifests().confirmGap(listing, tip.previous().get(), tip.time());
   }
 
   private static Optional<String> otherFolder(Archive archive, Optional<String> folder) {

@@ -1128,6 +1128,50 @@ class BackupTrustTest {
   }
 
   @Test
+  void a_recovered_index_does_not_take_its_own_manifest_for_the_end_of_an_uncertain_listing()
+      throws Exception {
+    var lost = lockedStore();
+    var older = lost.backUp();
+    var recovered = lost.copy(provider);
+    lost.put("ledger", "second");
+    var skipped = namesOf(lost.backUp());
+    recovered.now = lost.now;
+    new RestoreHold(recovered.index).place(RestoreHold.Scope.DISKS);
+    provider.streamed =
+        all -> all.stream().filter(object -> !skipped.contains(object.name())).toList();
+    provider.planted.put(
+        skipped.getFirst(), Collections.nCopies(MemoryProvider.PAGE_LENGTH, new byte[1]));
+
+    var question = recovered.restore();
+    assertProblem(question, "may hide a newer restore point");
+    assertThat(offered(question)).hasSize(1).allMatch(time -> !time.isAfter(older));
+
+    provider.streamed = all -> all;
+    provider.planted.clear();
+    assertClean(recovered.restore());
+    assertThat(recovered.contents()).isEqualTo(lost.contents());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, MemoryProvider.PAGE_LENGTH})
+  void a_listing_that_skips_the_real_chain_does_not_restore_the_notice_of_a_copy(int plantedCount)
+      throws Exception {
+    var real = lockedStore();
+    var copy = real.copy(provider);
+    real.put("ledger", "second");
+    var skipped = namesOf(real.backUp());
+    copy.now = real.now;
+    assertThatThrownBy(copy::backUp).isInstanceOf(SecondWriterException.class);
+    provider.streamed =
+        all -> all.stream().filter(object -> !skipped.contains(object.name())).toList();
+    provider.planted.put(skipped.getFirst(), Collections.nCopies(plantedCount, new byte[1]));
+
+    var undecided = real.successor();
+    assertProblem(undecided.restore(), "may hide a newer restore point");
+    assertThat(undecided.contents()).isEmpty();
+  }
+
+  @Test
   void a_forged_record_cannot_fill_the_heap_with_tiny_elements() throws Exception {
     var cipher = store(2).cipher;
     var format = new ArchiveFormat<List<String>>("test", RecordCodec.of(List.class, String.class));
