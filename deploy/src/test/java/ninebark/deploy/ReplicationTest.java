@@ -157,7 +157,7 @@ class ReplicationTest {
     assertThat(replicate(first, "start", "--to", to))
         .startsWith("0 This turns on versioning in 1 bucket: photos.")
         .containsSubsequence(
-            "keep their space", "at the second site", "created later", "is being replicated");
+            "keep their space", "at the target too", "created later", "is being replicated");
     assertThat(replicate(first, "start", "--to", to)).doesNotContain("This turns on");
   }
 
