@@ -783,8 +783,8 @@ public final class Identities
   }
 
   /**
-   * Returns a text that was sealed within the longest time of a session. Who has an old root key
-   * cannot forge it.
+   * Returns a text that was sealed within the longest time of a session. A root key that was
+   * replaced before that time cannot forge it.
    */
   Optional<String> openRecent(SecretBox.Purpose purpose, String sealedText) {
     return openRecent(purpose, sealedText, current.snapshot);
@@ -792,8 +792,9 @@ public final class Identities
 
   private Optional<String> openRecent(
       SecretBox.Purpose purpose, String sealedText, IdentitySnapshot snapshot) {
-    int firstVersion = snapshot.rootKeys().newestBefore(clock.instant().minus(Session.LONGEST));
-    return secrets.open(firstVersion, purpose, sealedText);
+    var since = clock.instant().minus(Session.LONGEST);
+    return secrets.open(
+        version -> snapshot.rootKeys().wasNewestSince(version, since), purpose, sealedText);
   }
 
   private OpenedSession open(String token, IdentitySnapshot snapshot) {

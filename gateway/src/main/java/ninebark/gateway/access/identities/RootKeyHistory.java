@@ -72,20 +72,31 @@ record RootKeyHistory(List<Version> versions) {
   RootKeyHistory with(SecretBox secrets, Instant now) {
     var all = new ArrayList<>(versions);
     var known = secrets.rootKeys().versions();
+    var time = timeOfNext(now);
     for (int at = all.size(); at < known.size(); at++) {
       all.add(
           at == 0
-              ? new Version(SecretBox.fingerprint(known.getFirst()), now, "")
-              : sealed(secrets, known.get(at - 1), known.get(at), now));
+              ? new Version(SecretBox.fingerprint(known.getFirst()), time, "")
+              : sealed(secrets, known.get(at - 1), known.get(at), time));
     }
     return new RootKeyHistory(all);
   }
 
-  /** Returns the history with one more version, which all processes then use. */
-  RootKeyHistory withNew(SecretBox secrets, RootKeys.Version created, Instant now) {
-    var all = new ArrayList<>(with(secrets, now).versions);
-    all.add(sealed(secrets, secrets.rootKeys().newest(), created, now));
+  /** Returns the history with further versions, of which all processes then use the last. */
+  RootKeyHistory withNew(SecretBox secrets, List<RootKeys.Version> added, Instant now) {
+    var complete = with(secrets, now);
+    var all = new ArrayList<>(complete.versions);
+    var before = secrets.rootKeys().newest();
+    for (var version : added) {
+      all.add(sealed(secrets, before, version, complete.timeOfNext(now)));
+      before = version;
+    }
     return new RootKeyHistory(all);
+  }
+
+  /** Versions have the same time only if they were added together. */
+  private Instant timeOfNext(Instant now) {
+    return !versions.isEmpty() && versions.getLast().created.equals(now) ? now.plusMillis(1) : now;
   }
 
   private static Version sealed(
@@ -95,13 +106,18 @@ record RootKeyHistory(List<Version> versions) {
         SecretBox.fingerprint(created), now, secrets.seal(before, SecretBox.Purpose.ROOT_KEY, key));
   }
 
-  /** Returns the number of the version that was the newest one at this time. */
-  int newestBefore(Instant time) {
-    int at = Math.max(0, versions.size() - 1);
-    while (at > 0 && versions.get(at).created.isAfter(time)) {
-      at--;
+  /**
+   * Returns true if this store may have encrypted with a version at or after a time. It has never
+   * done so with a version that was added together with its successor. Such a version is from a
+   * saved key, and its store may have replaced it long ago because it was stolen.
+   */
+  boolean wasNewestSince(int number, Instant time) {
+    if (number >= versions.size() - 1) {
+      return true;
     }
-    return at;
+    var later = versions.subList(number + 1, versions.size());
+    return !later.getFirst().created.equals(versions.get(number).created)
+        && later.stream().allMatch(version -> version.created.isAfter(time));
   }
 
   /** Returns the history without keys whose time for distribution has ended. */

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import ninebark.gateway.access.identities.Identities.Change;
 import ninebark.storagenode.RootKeys;
 
@@ -25,8 +26,7 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
    * @return the number of identities and encryption keys whose secrets are encrypted again
    */
   public int rotate() throws IOException {
-    add(RootKeys.Version.random());
-    return finish();
+    return rotateAfter(List.of());
   }
 
   /** Returns those of these versions that this store lacks. */
@@ -37,21 +37,20 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
 
   /**
    * Adds versions of another store's root key, so that its stored bytes can be read here. A
-   * rotation follows, so they encrypt no new data.
+   * rotation follows, so they encrypt no new data, and no session is accepted under them.
    */
   public void adopt(List<RootKeys.Version> versions) throws IOException {
-    for (var version : missing(versions)) {
-      add(version);
-    }
-    var _ = rotate();
+    var _ = rotateAfter(missing(versions));
   }
 
-  private void add(RootKeys.Version version) throws IOException {
+  /** Adds all versions in one commit, so that none but the new one is ever the newest. */
+  private int rotateAfter(List<RootKeys.Version> adopted) throws IOException {
+    var added = Stream.concat(adopted.stream(), Stream.of(RootKeys.Version.random())).toList();
     var _ =
         identities.commit(
             base ->
-                new Change<>(
-                    version, row(base.rootKeys().withNew(secrets, version, clock.instant()))));
+                new Change<>(added, row(base.rootKeys().withNew(secrets, added, clock.instant()))));
+    return finish();
   }
 
   /**

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
@@ -87,14 +88,17 @@ public final class SecretBox {
 
   /** Returns the text; empty if it was changed, or sealed under another key. */
   public Optional<String> open(Purpose purpose, String sealedText) {
-    return open(0, purpose, sealedText);
+    return open(_ -> true, purpose, sealedText);
   }
 
-  /** Returns the text; empty also if an earlier version of the root key encrypted it. */
-  Optional<String> open(int firstVersion, Purpose purpose, String sealedText) {
+  /** Returns the text; empty also if the number of its root key's version is not accepted. */
+  Optional<String> open(IntPredicate isAccepted, Purpose purpose, String sealedText) {
     var versions = rootKeys.versions();
-    for (int at = versions.size() - 1; at >= firstVersion; at--) {
-      var text = open(versions.get(at), purpose, sealedText);
+    for (int at = versions.size() - 1; at >= 0; at--) {
+      var text =
+          isAccepted.test(at)
+              ? open(versions.get(at), purpose, sealedText)
+              : Optional.<String>empty();
       if (text.isPresent()) {
         return text;
       }

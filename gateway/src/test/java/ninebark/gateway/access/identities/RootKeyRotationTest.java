@@ -146,7 +146,7 @@ class RootKeyRotationTest {
                 new Change<>(
                     created,
                     RootKeyRotation.row(
-                        base.rootKeys().withNew(new SecretBox(keys), created, now))));
+                        base.rootKeys().withNew(new SecretBox(keys), List.of(created), now))));
 
     var other = gateway(RootKeys.of(FIRST));
     assertThat(secrets(other)).hasSize(USERS);
@@ -213,5 +213,56 @@ class RootKeyRotationTest {
     var restarted = gateway(keys);
     assertThatThrownBy(() -> restarted.find("ASIA1", Optional.of(token)))
         .hasMessageContaining("token");
+  }
+
+  @Test
+  void a_key_that_the_lost_store_had_replaced_forges_no_session_after_a_recovery()
+      throws IOException {
+    var keys = RootKeys.of(FIRST);
+    var gateway = gateway(keys);
+    var own = tokenOfRootUser(keys.newest());
+    var saved = List.of(RootKeys.Version.random(), RootKeys.Version.random());
+
+    gateway.rootKeyRotation().adopt(saved);
+
+    assertThat(gateway.rootKeyRotation().missing(saved)).isEmpty();
+    for (var each : List.of(gateway, gateway(RootKeys.of(FIRST)))) {
+      assertThat(each.find("ASIA1", own)).isPresent();
+      assertThat(each.find("ASIA1", tokenOfRootUser(keys.newest()))).isPresent();
+      for (var version : saved) {
+        assertThatThrownBy(() -> each.find("ASIA1", tokenOfRootUser(version)))
+            .hasMessageContaining("token");
+      }
+    }
+  }
+
+  @Test
+  void a_replaced_key_forges_no_session_in_a_new_store_that_starts_with_the_saved_key()
+      throws IOException {
+    var saved = List.of(RootKeys.Version.random(), RootKeys.Version.random());
+    var gateway = gateway(new RootKeys("saved", saved, _ -> {}));
+
+    assertThat(gateway.find("ASIA1", tokenOfRootUser(saved.getLast()))).isPresent();
+    assertThatThrownBy(() -> gateway.find("ASIA1", tokenOfRootUser(saved.getFirst())))
+        .hasMessageContaining("token");
+  }
+
+  /** Returns a token that needs no secret but one version of the root key. */
+  private Optional<String> tokenOfRootUser(RootKeys.Version version) {
+    return Optional.of(
+        new Session(
+                "ASIA1",
+                "secret",
+                TestStore.ROOT.number(),
+                "",
+                "",
+                "",
+                List.of(),
+                Map.of(),
+                Map.of(),
+                now,
+                now.plus(Duration.ofHours(1)),
+                Session.DIRECTORY)
+            .seal(new SecretBox(version.key())));
   }
 }
