@@ -146,10 +146,11 @@ record BucketRestore(
    */
   void finish(Bucket bucket, RestoreRequest request, SourceOrder order, boolean isWhole)
       throws IOException {
+    long problemCount = transcript.problemCount();
     if (!order.hasSettingsOf(saved.bucket())) {
       restoreSettings(bucket, request, order.origin().isPresent());
     }
-    var held = order.after(saved.bucket(), isWhole);
+    var held = order.after(saved.bucket(), isWhole, transcript.problemCount() == problemCount);
     if (held.isPresent()) {
       hold().hold(bucket.id(), held.get());
     }

@@ -74,6 +74,11 @@ final class Leftovers {
         + ": is here, but not in the restore point, so an earlier restore may have brought it back. Delete it if so, or recover into a new store";
   }
 
+  /** Returns true if an earlier restore may have left older or incomplete data in the bucket. */
+  static boolean isMarked(Bucket bucket) {
+    return bucket.documents().contains(MARK);
+  }
+
   /** Marks the buckets that the restores of this hold have created. */
   void markRecreated() throws IOException {
     var hold = new RestoreHold(index);

@@ -128,15 +128,18 @@ record SourceOrder(
    * Returns the record of the hold after the archive was restored; empty if it stays as it is.
    *
    * @param isWhole true if no version of the archive is missing
+   * @param hasAllSettings false if a setting could not be read. A repetition then restores the
+   *     settings again, but an older source still does not
    */
-  Optional<HeldBucket> after(Bucket saved, boolean isWhole) {
+  Optional<HeldBucket> after(Bucket saved, boolean isWhole, boolean hasAllSettings) {
+    long settingsEpoch = hasAllSettings ? saved.epoch() : saved.epoch() - 1;
     return origin
         .map(
             known ->
                 new Origin(
                     known.id(),
                     Optional.of(saved.created()),
-                    Math.max(known.settingsEpoch(), saved.epoch()),
+                    Math.max(known.settingsEpoch(), settingsEpoch),
                     isWhole && isNewer() ? position : known.newest(),
                     isWhole && !isTier && position.isAfter(known.complete())
                         ? position

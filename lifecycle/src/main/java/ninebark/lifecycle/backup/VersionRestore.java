@@ -310,11 +310,17 @@ final class VersionRestore {
       for (int part = 0; part < info.partCount(); part++) {
         repair.offer(catalog.nextPart(info).members());
       }
-      if (!order.isOlder()) {
+      // A newer tier has only its own class, so it has not corrected what a failed attempt left.
+      boolean mayBeOutdated = !archive.isTier() && Leftovers.isMarked(bucket);
+      if (!order.isOlder() || mayBeOutdated) {
         version.update(same.get(), overwrites || order.isNewer());
         version.annotate(catalog, bytes, overwrites || order.isNewer(), repair);
       }
-      if (repair.finish()) {
+      boolean isRepaired = repair.finish();
+      if (mayBeOutdated) {
+        version.requireNoFurtherAnnotation();
+      }
+      if (isRepaired) {
         restoredCount++;
       } else {
         presentCount++;

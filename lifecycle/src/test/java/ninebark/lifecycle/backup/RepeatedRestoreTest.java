@@ -14,9 +14,16 @@ import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.PackRange;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
+import ninebark.metadata.Content;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.ETag;
+import ninebark.metadata.ObjectKey;
+import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.Tag;
+import ninebark.metadata.VersionId;
+import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
@@ -28,6 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A restore removes nothing, so its repetition must name what an earlier attempt has left. */
 class RepeatedRestoreTest {
   private static final String LEFTOVER = "payroll/deleted (version null): is here";
+  private static final ObjectKey KEPT = new ObjectKey("kept");
+  private static final VersionSelector NULL_VERSION = new VersionSelector.Exactly(VersionId.NULL);
 
   private final MemoryProvider provider = new MemoryProvider();
   private final SmallStore lost = SmallStore.empty(provider, List.of(RootKeys.Version.random()), 2);
@@ -199,6 +208,115 @@ class RepeatedRestoreTest {
     assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
     assertThat(store.identities.export()).isEmpty();
     assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).isEmpty();
+  }
+
+  @Test
+  void a_repetition_restores_a_setting_that_the_first_attempt_could_not_read() throws Exception {
+    var policy = DocumentName.of("policy");
+    lost.index.submit(new Command.PutDocument(lost.bucket(), policy, "deny"));
+    lost.backUp();
+    // The list of the buckets is written again, and so lies in another pack than the policy.
+    lost.index.submit(new Command.CreateBucket(new BucketName("other"), SmallStore.OWNER, "here"));
+    var archive = new Archive(provider, lost.cipher);
+    var settings = archive.settings(archive.manifests().read(lost.backUp(), 0).manifest());
+    damage(settings.buckets().getFirst().documents().get(policy).getFirst());
+    var store = lost.successor();
+    assertThat(problems(store.recover(List.of()))).singleElement().asString().contains("policy");
+    repair();
+
+    assertThat(problems(store.recover(List.of()))).isEmpty();
+    assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).contains("deny");
+  }
+
+  @Test
+  void a_newer_tier_does_not_excuse_the_outdated_tags_of_an_earlier_attempt() throws Exception {
+    lost.index.submit(
+        new Command.SetTags(lost.bucket(), KEPT, NULL_VERSION, List.of(new Tag("access", "none"))));
+    damage(newestRun());
+    var tier = writeNewerTier();
+    var store = lost.successor();
+    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
+    repair();
+
+    assertThat(problems(store.recoverWithTier(tier)))
+        .singleElement()
+        .asString()
+        .contains("payroll/kept", "has other tags");
+  }
+
+  @Test
+  void a_newer_tier_does_not_keep_a_repetition_from_adding_an_annotation() throws Exception {
+    annotate();
+    var archive = new Archive(provider, lost.cipher);
+    var manifest = archive.manifests().read(lost.backUp(), 0).manifest();
+    var catalog = new Catalog(archive, manifest.runs(), _ -> {});
+    catalog.select(lost.bucket(), KEPT.value());
+    var _ = catalog.next();
+    damage(catalog.next().orElseThrow().item().members().getFirst().range());
+    var tier = writeNewerTier();
+    var store = lost.successor();
+    assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
+    repair();
+
+    assertThat(problems(store.recoverWithTier(tier))).isEmpty();
+    assertThat(annotationCount(store)).isOne();
+  }
+
+  @Test
+  void a_deleted_annotation_of_an_older_run_of_a_damaged_catalog_is_named() throws Exception {
+    annotate();
+    lost.backUp();
+    deleteAnnotation(lost);
+    damage(newestRun());
+    var store = lost.successor();
+    assertThat(problems(store.recover(List.of()))).isNotEmpty();
+    assertThat(annotationCount(store)).isOne();
+    repair();
+
+    assertThat(problems(store.recover(List.of())))
+        .singleElement()
+        .asString()
+        .contains("payroll/kept", "annotation");
+    deleteAnnotation(store);
+    assertThat(problems(store.recover(List.of()))).isEmpty();
+  }
+
+  /** Backs up the changes, and returns the table of the run that has them. */
+  private PackRange newestRun() throws IOException {
+    var manifest = new Archive(provider, lost.cipher).manifests().read(lost.backUp(), 0).manifest();
+    return manifest.runs().getLast().table().getFirst();
+  }
+
+  private MemoryProvider writeNewerTier() throws IOException {
+    var tier = new MemoryProvider();
+    lost.put("only in the tier", "new", "COLD");
+    var _ = lost.writeTier(tier);
+    return tier;
+  }
+
+  private void annotate() throws IOException {
+    lost.index.submit(
+        new Command.PutAnnotation(
+            lost.bucket(),
+            KEPT,
+            NULL_VERSION,
+            "note",
+            new ETag("0".repeat(32)),
+            1,
+            List.of(),
+            new Content.Inline(lost.cipher.encrypt(new byte[1])),
+            Precondition.NONE));
+  }
+
+  private static void deleteAnnotation(SmallStore store) throws IOException {
+    store.index.submit(
+        new Command.DeleteAnnotation(
+            store.bucket(), KEPT, NULL_VERSION, "note", false, Precondition.NONE));
+  }
+
+  private static int annotationCount(SmallStore store) throws IOException {
+    var object = store.index.query(new Query.HeadObject(store.bucket(), KEPT));
+    return object.hit().orElseThrow().annotationCount();
   }
 
   private static void changeIdentities(SmallStore store) throws IOException {
