@@ -9,7 +9,10 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.member.Membership;
 import picocli.CommandLine.Option;
 
-/** The options by which a command finds the files of a server on this machine that need not run. */
+/**
+ * The options by which a command finds the configuration and the data folder of a server on this
+ * machine. They also work while the server is stopped.
+ */
 final class ServerOptions {
   @Option(
       names = "--config",

@@ -37,7 +37,7 @@ import ninebark.metadata.VersionState;
  * <p>One object serves all archives of a command. Threads: one.
  */
 final class Leftovers {
-  /** Has the time from which versions are those of clients. */
+  /** The mark. It holds the start of the hold, because later versions were written by clients. */
   private static final DocumentName MARK = DocumentName.of("ninebark-leftovers");
 
   private static final int PAGE = 1_000;
@@ -133,14 +133,17 @@ final class Leftovers {
 
   /** Compares the marked buckets of the command's scope with their sources. */
   void report() throws IOException {
-    // The command has named its damage, and its catalogs do not show what belongs here.
-    boolean hasMore = !hasFallenBack;
+    if (hasFallenBack) {
+      // This command has reported damage itself, so its catalogs are no basis for a comparison.
+      return;
+    }
+    boolean hasMore = true;
     Optional<BucketId> after = Optional.empty();
     while (hasMore) {
       var page = index.query(new Query.ListBucketsWithDocument(MARK, after, PAGE));
       for (var bucket : page) {
         if (hasSource(bucket.id())) {
-          compare(bucket, sources.getOrDefault(bucket.id(), List.of()));
+          compare(bucket, sources.get(bucket.id()));
         } else if (scope.bucket().isEmpty()) {
           transcript.problem(describe("bucket " + bucket.name()));
         }

@@ -323,7 +323,7 @@ public final class IndexMembers implements AutoCloseable {
     if (joiner.isPresent()) {
       // The leader learns how far a replica is only when the replica acknowledges a new entry. So
       // without one, it would wait for ever for a replica that has the log from a failed attempt.
-      // The early time leaves the clock of the index as it is.
+      // The clock of the index only moves forward, so an entry dated 1970 does not change it.
       var _ = commitNoOp(InstantSource.fixed(Instant.EPOCH));
     }
     var next = nextMembers(current, target);
