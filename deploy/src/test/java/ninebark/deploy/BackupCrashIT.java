@@ -345,9 +345,10 @@ class BackupCrashIT {
     long began = System.nanoTime();
     var printed = command.get();
     System.out.printf(
-        "%s: %d requests, %d s: %s",
+        "%s: %d requests %s, %d s: %s",
         name,
         proxy.requests.size(),
+        requestsByKind(),
         Duration.ofNanos(System.nanoTime() - began).toSeconds(),
         printed);
     assertThat(printed).startsWith("0 ");
