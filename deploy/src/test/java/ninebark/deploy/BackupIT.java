@@ -179,7 +179,12 @@ class BackupIT {
                 new ClientKey(StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY, Optional.empty()));
     for (var path :
         List.of(
-            "/backup/start", "/backup/stop", "/backup/restore", "/backup/keep", "/keys/rotate")) {
+            "/backup/start",
+            "/backup/stop",
+            "/backup/restore",
+            "/backup/keep",
+            "/keys/rotate",
+            "/keys/end-sessions")) {
       assertThatThrownBy(() -> intruder.command(path, Map.of())).hasMessageContaining("status 403");
     }
     KEYS.forEach(key -> s3.deleteObject(r -> r.bucket(BUCKET).key(key)));

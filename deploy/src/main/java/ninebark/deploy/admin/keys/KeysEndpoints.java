@@ -3,6 +3,7 @@ package ninebark.deploy.admin.keys;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
@@ -24,6 +25,9 @@ import ninebark.gateway.services.kms.KeyUseMonitor;
  *   <li>{@code POST /keys/delete} with {@code key=} and {@code days=}: destroys a key after this
  *       time
  *   <li>{@code POST /keys/rotate}: gives the root key a new version
+ *   <li>{@code POST /keys/end-sessions}: does the same, unless the key comes from the environment,
+ *       and ends the sessions under all earlier versions. It is no parameter of the rotation,
+ *       because a server of release 0.1.0 would ignore that.
  * </ul>
  */
 public record KeysEndpoints(
@@ -37,6 +41,7 @@ public record KeysEndpoints(
   public static final String KEYS = "/keys";
   public static final String DELETE = "/keys/delete";
   public static final String ROTATE = "/keys/rotate";
+  public static final String END_SESSIONS = "/keys/end-sessions";
   public static final String KEY = "key";
   public static final String DAYS = "days";
 
@@ -47,6 +52,13 @@ public record KeysEndpoints(
    */
   public record Rotation(int secretCount) {}
 
+  /**
+   * The response to the end of sessions.
+   *
+   * @param rotation empty if the root key comes from the environment
+   */
+  public record EndOfSessions(Optional<Rotation> rotation) {}
+
   public Map<String, AdminEndpoint> endpoints() {
     return Map.of(
         KEYS,
@@ -54,7 +66,9 @@ public record KeysEndpoints(
         DELETE,
         AdminEndpoint.post(AdminAction.MANAGE_KEYS, this::delete),
         ROTATE,
-        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::rotate)));
+        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::rotate)),
+        END_SESSIONS,
+        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::endSessions)));
   }
 
   private Response show(Request request) throws IOException {
@@ -114,9 +128,22 @@ public record KeysEndpoints(
                   + " %1$s, then restart the gateways one after another")
               .formatted(RootKey.VARIABLE));
     }
-    int secretCount = identities.rootKeyRotation().rotate();
+    return Response.json(complete(identities.rootKeyRotation().rotate()));
+  }
+
+  private Response endSessions(Request request) throws IOException {
+    if (rootKey.isInEnvironment()) {
+      identities.rootKeyRotation().endOldSessions();
+      return Response.json(new EndOfSessions(Optional.empty()));
+    }
+    var rotation = complete(identities.rootKeyRotation().rotateAndEndSessions());
+    return Response.json(new EndOfSessions(Optional.of(rotation)));
+  }
+
+  /** Encrypts the secrets again that lie outside the identities. */
+  private Rotation complete(int secretCount) throws IOException {
     origins.sealAgain();
     replicationTargets.sealAgain();
-    return Response.json(new Rotation(secretCount));
+    return new Rotation(secretCount);
   }
 }

@@ -777,24 +777,28 @@ public final class Identities
     return session(token, current.snapshot);
   }
 
+  /** Shortens the session to the time of its root key, so that the cache cannot prolong it. */
   private Optional<Session> session(String token, IdentitySnapshot snapshot) {
     return openRecent(SecretBox.Purpose.SESSION_TOKEN, token, snapshot)
-        .map(text -> IamResourceFormat.decode(Session.class, text));
+        .map(
+            opened -> {
+              var session = IamResourceFormat.decode(Session.class, opened.text());
+              var end = snapshot.rootKeys().endOfSessions(opened.version());
+              return end.isBefore(session.expires()) ? session.until(end) : session;
+            });
   }
 
-  /**
-   * Returns a text that was sealed within the longest time of a session. A root key that was
-   * replaced before that time cannot forge it.
-   */
+  /** Returns a text, unless the sessions under the root key that has sealed it have ended. */
   Optional<String> openRecent(SecretBox.Purpose purpose, String sealedText) {
-    return openRecent(purpose, sealedText, current.snapshot);
+    return openRecent(purpose, sealedText, current.snapshot).map(SecretBox.Opened::text);
   }
 
-  private Optional<String> openRecent(
+  private Optional<SecretBox.Opened> openRecent(
       SecretBox.Purpose purpose, String sealedText, IdentitySnapshot snapshot) {
-    var since = clock.instant().minus(Session.LONGEST);
-    return secrets.open(
-        version -> snapshot.rootKeys().wasNewestSince(version, since), purpose, sealedText);
+    var now = clock.instant();
+    return secrets
+        .openWithVersion(purpose, sealedText)
+        .filter(opened -> now.isBefore(snapshot.rootKeys().endOfSessions(opened.version())));
   }
 
   private OpenedSession open(String token, IdentitySnapshot snapshot) {

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -27,11 +29,15 @@ record RootKeyHistory(List<Version> versions) {
    */
   static final Duration DISTRIBUTION_TIME = Duration.ofDays(30);
 
+  /** The longest time of a session, and a margin for gateways whose clocks are behind. */
+  private static final Duration BACKDATING = Session.LONGEST.plusHours(12);
+
   /**
    * A version of the root key.
    *
    * @param fingerprint identifies the key
-   * @param created the time when it became known to all processes
+   * @param created the time when it became known to all processes, unless it was {@linkplain
+   *     #withoutOldSessions dated back}
    * @param sealedKey the key, encrypted under the version before; empty for the first version, and
    *     after the time for distribution
    */
@@ -107,17 +113,35 @@ record RootKeyHistory(List<Version> versions) {
   }
 
   /**
-   * Returns true if this store may have encrypted with a version at or after a time. It has never
-   * done so with a version that was added together with its successor. Such a version is from a
-   * saved key, and its store may have replaced it long ago because it was stolen.
+   * Returns the time at which all sessions under a version end, which is the longest time of a
+   * session after the version was replaced.
+   *
+   * <p>A version that was added together with its successor has no sessions, because this store has
+   * never encrypted with it. Such a version is from a saved key, and its store may have replaced it
+   * long ago because it was stolen.
    */
-  boolean wasNewestSince(int number, Instant time) {
+  Instant endOfSessions(int number) {
     if (number >= versions.size() - 1) {
-      return true;
+      return Instant.MAX;
     }
     var later = versions.subList(number + 1, versions.size());
-    return !later.getFirst().created.equals(versions.get(number).created)
-        && later.stream().allMatch(version -> version.created.isAfter(time));
+    return later.getFirst().created.equals(versions.get(number).created)
+        ? Instant.MIN
+        : Collections.min(later, Comparator.comparing(Version::created))
+            .created
+            .plus(Session.LONGEST);
+  }
+
+  /**
+   * Returns the history in which the sessions under all replaced versions have ended. It dates the
+   * newest version back, which needs no new format, so the gateways of release 0.1.0 follow it too.
+   */
+  RootKeyHistory withoutOldSessions(Instant now) {
+    var all = new ArrayList<>(versions);
+    var newest = all.removeLast();
+    var created = Collections.min(List.of(newest.created, now.minus(BACKDATING)));
+    all.add(new Version(newest.fingerprint, created, newest.sealedKey));
+    return new RootKeyHistory(all);
   }
 
   /** Returns the history without keys whose time for distribution has ended. */

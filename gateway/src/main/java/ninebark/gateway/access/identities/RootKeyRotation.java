@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import ninebark.gateway.access.identities.Identities.Change;
 import ninebark.storagenode.RootKeys;
@@ -26,7 +27,26 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
    * @return the number of identities and encryption keys whose secrets are encrypted again
    */
   public int rotate() throws IOException {
-    return rotateAfter(List.of());
+    return rotateAfter(List.of(), UnaryOperator.identity());
+  }
+
+  /**
+   * Like {@link #rotate}, but ends all sessions too, because the holder of a replaced key can forge
+   * them. One commit does both, so that no forged session is renewed under the new key in between.
+   */
+  public int rotateAndEndSessions() throws IOException {
+    return rotateAfter(List.of(), history -> history.withoutOldSessions(clock.instant()));
+  }
+
+  /** Ends the sessions under all versions but the newest, where the operator adds the versions. */
+  public void endOldSessions() throws IOException {
+    var _ =
+        identities.commit(
+            base -> {
+              var now = clock.instant();
+              var ended = base.rootKeys().with(secrets, now).withoutOldSessions(now);
+              return new Change<>(ended, row(ended));
+            });
   }
 
   /** Returns those of these versions that this store lacks. */
@@ -40,16 +60,19 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
    * rotation follows, so they encrypt no new data, and no session is accepted under them.
    */
   public void adopt(List<RootKeys.Version> versions) throws IOException {
-    var _ = rotateAfter(missing(versions));
+    var _ = rotateAfter(missing(versions), UnaryOperator.identity());
   }
 
   /** Adds all versions in one commit, so that none but the new one is ever the newest. */
-  private int rotateAfter(List<RootKeys.Version> adopted) throws IOException {
+  private int rotateAfter(List<RootKeys.Version> adopted, UnaryOperator<RootKeyHistory> amend)
+      throws IOException {
     var added = Stream.concat(adopted.stream(), Stream.of(RootKeys.Version.random())).toList();
     var _ =
         identities.commit(
             base ->
-                new Change<>(added, row(base.rootKeys().withNew(secrets, added, clock.instant()))));
+                new Change<>(
+                    added,
+                    row(amend.apply(base.rootKeys().withNew(secrets, added, clock.instant())))));
     return finish();
   }
 

@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
@@ -88,19 +87,19 @@ public final class SecretBox {
 
   /** Returns the text; empty if it was changed, or sealed under another key. */
   public Optional<String> open(Purpose purpose, String sealedText) {
-    return open(_ -> true, purpose, sealedText);
+    return openWithVersion(purpose, sealedText).map(Opened::text);
   }
 
-  /** Returns the text; empty also if the number of its root key's version is not accepted. */
-  Optional<String> open(IntPredicate isAccepted, Purpose purpose, String sealedText) {
+  /** A decrypted text, and the number of the root key's version under which it was sealed. */
+  record Opened(String text, int version) {}
+
+  /** Like {@link #open}, for callers that do not accept every version of the root key. */
+  Optional<Opened> openWithVersion(Purpose purpose, String sealedText) {
     var versions = rootKeys.versions();
     for (int at = versions.size() - 1; at >= 0; at--) {
-      var text =
-          isAccepted.test(at)
-              ? open(versions.get(at), purpose, sealedText)
-              : Optional.<String>empty();
+      var text = open(versions.get(at), purpose, sealedText);
       if (text.isPresent()) {
-        return text;
+        return Optional.of(new Opened(text.get(), at));
       }
     }
     return Optional.empty();

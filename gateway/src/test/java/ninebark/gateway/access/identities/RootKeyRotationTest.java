@@ -210,9 +210,57 @@ class RootKeyRotationTest {
     now = now.plus(Duration.ofHours(35));
     assertThat(gateway.find("ASIA1", Optional.of(token))).isPresent();
     now = now.plus(Duration.ofHours(2));
-    var restarted = gateway(keys);
-    assertThatThrownBy(() -> restarted.find("ASIA1", Optional.of(token)))
-        .hasMessageContaining("token");
+    // The first gateway has the token in its cache.
+    for (var each : List.of(gateway, gateway(keys))) {
+      assertThatThrownBy(() -> each.find("ASIA1", Optional.of(token)))
+          .hasMessageContaining("token");
+    }
+  }
+
+  @Test
+  void a_rotation_can_end_the_sessions_under_all_earlier_keys_at_every_gateway()
+      throws IOException {
+    var keys = RootKeys.of(FIRST);
+    var gateway = gateway(keys);
+    var other = gateway(RootKeys.of(FIRST));
+    var first = tokenOfRootUser(keys.newest());
+    int _ = gateway.rootKeyRotation().rotate();
+    var second = tokenOfRootUser(keys.newest());
+    var _ = other.refresh();
+    for (var each : List.of(gateway, other)) {
+      assertThat(each.find("ASIA1", first)).isPresent();
+      assertThat(each.find("ASIA1", second)).isPresent();
+    }
+
+    int _ = gateway.rootKeyRotation().rotateAndEndSessions();
+
+    // Neither a clock that is behind nor a later rotation brings them back.
+    now = now.minus(Duration.ofHours(1));
+    var third = tokenOfRootUser(keys.newest());
+    int _ = gateway.rootKeyRotation().rotate();
+    var _ = other.refresh();
+    for (var each : List.of(gateway, other, gateway(RootKeys.of(FIRST)))) {
+      assertThat(each.find("ASIA1", third)).isPresent();
+      for (var ended : List.of(first, second)) {
+        assertThatThrownBy(() -> each.find("ASIA1", ended)).hasMessageContaining("token");
+      }
+    }
+  }
+
+  @Test
+  void sessions_can_be_ended_after_the_operator_has_added_a_key() throws IOException {
+    var keys = RootKeys.of(FIRST);
+    addUsers(gateway(keys), keys);
+    var old = tokenOfRootUser(keys.newest());
+    now = now.plusSeconds(1);
+    var added = RootKeys.Version.random();
+    var gateway = gateway(new RootKeys("variable", List.of(keys.newest(), added), _ -> {}));
+    assertThat(gateway.find("ASIA1", old)).isPresent();
+
+    gateway.rootKeyRotation().endOldSessions();
+
+    assertThat(gateway.find("ASIA1", tokenOfRootUser(added))).isPresent();
+    assertThatThrownBy(() -> gateway.find("ASIA1", old)).hasMessageContaining("token");
   }
 
   @Test
