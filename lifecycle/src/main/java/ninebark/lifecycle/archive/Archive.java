@@ -2,14 +2,14 @@ package ninebark.lifecycle.archive;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import ninebark.erasure.checksum.Sha256;
@@ -55,8 +55,11 @@ public final class Archive {
   private final Manifests manifests;
   private final AuthenticVersions versions;
 
-  /** Bytes that were read ahead, by pack; the least recently used first. */
-  private final SequencedMap<StripeId, Window> windows = new LinkedHashMap<>();
+  /**
+   * Bytes that were read ahead; the least recently used first. A pack can have several windows,
+   * because the drain of a tier reads it at several places in turn.
+   */
+  private final List<Window> windows = new ArrayList<>();
 
   private Optional<Damage> firstDamage = Optional.empty();
 
@@ -68,7 +71,7 @@ public final class Archive {
   /** A pack that a read has found missing or changed. */
   public record Damage(StripeId pack, String description) {}
 
-  private record Window(Optional<String> version, int offset, ByteBuffer bytes) {
+  private record Window(StripeId pack, Optional<String> version, int offset, ByteBuffer bytes) {
     /** Returns true if the range is within so many lengths of the window from its start. */
     boolean reaches(PackRange range, int lengths) {
       return range.offset() >= offset && range.end() <= offset + (long) lengths * bytes.limit();
@@ -308,7 +311,7 @@ public final class Archive {
             return verified(name, range, bytes);
           } catch (DamagedObjectException damaged) {
             // The other bytes that were read ahead may be garbled too.
-            windows.remove(pack);
+            windows.removeIf(window -> window.pack.equals(pack));
             throw damaged;
           }
         });
@@ -370,20 +373,28 @@ public final class Archive {
 
   private byte[] readAhead(StripeId pack, Optional<String> version, PackRange range)
       throws IOException {
-    var window = windows.get(pack);
-    if (window == null || !window.version.equals(version) || !window.reaches(range, 1)) {
-      int ahead = window != null && window.reaches(range, 4) ? 8 * window.bytes.limit() : 64 << 10;
+    var nearest =
+        windows.stream()
+            .filter(each -> each.pack.equals(pack) && each.version.equals(version))
+            .filter(each -> each.reaches(range, 4))
+            .max(Comparator.comparingLong(each -> (long) each.offset + each.bytes.limit()));
+    Window window;
+    if (nearest.isPresent() && nearest.get().reaches(range, 1)) {
+      window = nearest.get();
+    } else {
+      int ahead = nearest.map(each -> 8 * each.bytes.limit()).orElse(64 << 10);
       var bytes =
           provider.read(
               ArchiveFormat.name(pack),
               version,
               range.offset(),
               Math.clamp(ahead, range.length(), MAX_WINDOW_BYTES));
-      window = new Window(version, range.offset(), ByteBuffer.wrap(bytes));
+      window = new Window(pack, version, range.offset(), ByteBuffer.wrap(bytes));
     }
-    windows.putLast(pack, window);
+    nearest.ifPresent(windows::remove);
+    windows.add(window);
     if (windows.size() > WINDOW_COUNT) {
-      windows.pollFirstEntry();
+      windows.removeFirst();
     }
     int from = range.offset() - window.offset;
     var bytes = new byte[Math.min(range.length(), window.bytes.limit() - from)];

@@ -370,7 +370,13 @@ final class PackStore implements Packs {
           int offset = next;
           next += member.storedLength();
           throttle.await(member.storedLength());
-          reads.start(() -> fetch(member, buffer, offset).ifPresent(it -> fetched.put(member, it)));
+          ParallelKeys.Work read =
+              () -> fetch(member, buffer, offset).ifPresent(it -> fetched.put(member, it));
+          switch (member.location()) {
+            case Extent.OwnStripe _, Extent.InPack _ -> reads.start(read);
+            // Neighbours share a request to the provider only if they are read in their order.
+            case Extent.Remote _ -> read.run();
+          }
         }
         reads.finish();
       }

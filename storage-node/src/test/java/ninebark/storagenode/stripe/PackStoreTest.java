@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -14,13 +15,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.RemotePacks;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StoredForm;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,6 +106,43 @@ class PackStoreTest {
     for (var member : found) {
       assertThat(cluster.store.cipher.decrypt(member.owner()).key()).isEqualTo("a/key");
     }
+  }
+
+  @Test
+  void members_in_a_tier_are_read_in_their_order_so_that_they_share_requests() throws IOException {
+    var stored = new LinkedHashMap<Extent, byte[]>();
+    for (var local : contents.keySet()) {
+      var place = new Extent.Remote("COLD", stored.size() << 20, "");
+      stored.put(
+          Extent.remote(StoredForm.of(local), new StripeId(1, 1), place),
+          cluster.store.storedBytes(local));
+    }
+    var reads = new CopyOnWriteArrayList<Extent>();
+    var tier =
+        new RemotePacks() {
+          @Override
+          public byte[] read(Extent extent, int from, int length) {
+            throw new UnsupportedOperationException();
+          }
+
+          @Override
+          public byte[] readVerified(Extent extent) {
+            // A parallel read would overtake the first one.
+            Pace.pause(Duration.ofMillis(extent.offset() == 0 ? 100 : 0));
+            reads.add(extent);
+            return stored.get(extent);
+          }
+
+          @Override
+          public boolean isOnline(String name) {
+            return true;
+          }
+        };
+    cluster.restartStore(
+        new StripeStore.ClientServices(Optional.empty(), Optional.of(tier), () -> false, () -> 0));
+
+    assertThat(pack(stored.keySet())).hasSameSizeAs(stored);
+    assertThat(reads).containsExactlyElementsOf(stored.keySet());
   }
 
   @Test

@@ -1,0 +1,53 @@
+package ninebark.lifecycle.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.Random;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Packs;
+import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.fixture.MemoryProvider;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ArchiveTest {
+  private static final int RANGES_PER_READER = 300;
+  private static final int RANGE_BYTES = 10_000;
+
+  /** A tier is drained into several packs at once, whose members may lie in one remote pack. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, Packs.PACKS_PER_WRITER})
+  void readers_that_take_turns_in_one_pack_each_keep_their_read_ahead(int readerCount)
+      throws IOException {
+    var provider = new MemoryProvider();
+    var archive = new Archive(provider, new DataCipher(new byte[RootKeys.KEY_BYTES]));
+    var writer = new PackWriter(archive, Instant.EPOCH.plusSeconds(1), Optional.empty(), 1);
+    var ranges = new ArrayList<PackRange>();
+    for (int at = 0; at < readerCount * RANGES_PER_READER; at++) {
+      ranges.add(writer.add(content(at)));
+    }
+    assertThat(writer.finish()).hasSize(1);
+    provider.requestCount.set(0);
+
+    for (int step = 0; step < RANGES_PER_READER; step++) {
+      for (int reader = 0; reader < readerCount; reader++) {
+        int at = reader * RANGES_PER_READER + step;
+        assertThat(archive.read(ranges.get(at))).isEqualTo(content(at));
+      }
+    }
+
+    // Each reader fetches 64 KiB, then 512 KiB, and then the rest. That last window reaches into
+    // the ranges of the next reader, who moves it on, so each reader but the last may begin twice.
+    assertThat(provider.requestCount).hasValueLessThanOrEqualTo(3 * (2 * readerCount - 1));
+  }
+
+  private static byte[] content(int seed) {
+    var bytes = new byte[RANGE_BYTES];
+    new Random(seed).nextBytes(bytes);
+    return bytes;
+  }
+}
