@@ -320,12 +320,6 @@ public final class IndexMembers implements AutoCloseable {
       requireUnused(peer);
     }
     requireMajority(current, target, joiner.map(IndexPeer::id));
-    if (joiner.isPresent()) {
-      // The leader learns how far a replica is only when the replica acknowledges a new entry. So
-      // without one, it would wait for ever for a replica that has the log from a failed attempt.
-      // The clock of the index only moves forward, so an entry dated 1970 does not change it.
-      var _ = commitNoOp(InstantSource.fixed(Instant.EPOCH));
-    }
     var next = nextMembers(current, target);
     setMembers(current, next);
     if (next.size() > target.size()) {
@@ -341,9 +335,17 @@ public final class IndexMembers implements AutoCloseable {
   void setMembers(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
     long begun = System.nanoTime();
     int joinAttempts = 0;
+    boolean needsEntry = !current.containsAll(target);
     while (true) {
       IOException failure;
       try {
+        if (needsEntry) {
+          // The leader learns how far a replica is only when the replica acknowledges a new entry.
+          // So it would wait for ever for a replica that has the whole log from a failed attempt.
+          // The clock of the index only moves forward, so an entry dated 1970 does not change it.
+          var _ = commitNoOp(InstantSource.fixed(Instant.EPOCH));
+          needsEntry = false;
+        }
         var leader = leaderInfo(BUSY_TIMEOUT).getServerId();
         var reply = client.setMembers(leader, current, target);
         if (reply.isSuccess()) {
@@ -356,6 +358,7 @@ public final class IndexMembers implements AutoCloseable {
       boolean isTimedOut = hasCause(failure, ReconfigurationTimeoutException.class);
       if (isTimedOut) {
         LOG.info("index members {}: a new replica did not catch up in time", names(target));
+        needsEntry = true;
       }
       boolean isRetried =
           isTimedOut

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -325,9 +326,9 @@ class MembersTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_replica_that_received_the_log_in_a_failed_attempt_is_added_later(boolean restarts)
-      throws Exception {
+  @CsvSource({"false, false", "true, false", "false, true"})
+  void a_replica_that_received_the_log_in_a_failed_attempt_is_added_later(
+      boolean restarts, boolean isMoveOfPartition) throws Exception {
     try (var group = new TestGroup(folder, 2, IndexLimits.DEFAULT)) {
       var founders = new IndexGroup(group.group.id(), group.group.peers().subList(0, 1));
       var joining = new ReplicaMembership.JoiningMember(group.group, "r2", TestGroup.PLAINTEXT);
@@ -342,7 +343,11 @@ class MembersTest {
 
       try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
         assertThat(ids(members)).containsExactly("r1");
-        members.add(group.group.peer("r2"));
+        if (isMoveOfPartition) {
+          members.changeTo(members.lastSeen(), group.group.peers());
+        } else {
+          members.add(group.group.peer("r2"));
+        }
         assertThat(ids(members)).containsExactly("r1", "r2");
       }
       group.commonHash();
