@@ -86,6 +86,11 @@ record SourceOrder(
         .isPresent();
   }
 
+  /** Returns true if the bucket is being recovered, but no source so far had all its versions. */
+  boolean lacksCompleteSource() {
+    return origin.filter(known -> known.complete().equals(Position.NONE)).isPresent();
+  }
+
   /** Returns true if the bucket has received these settings or newer settings. */
   boolean hasSettingsOf(Bucket saved) {
     return origin.filter(known -> known.settingsEpoch() >= saved.epoch()).isPresent();

@@ -311,7 +311,8 @@ final class VersionRestore {
         repair.offer(catalog.nextPart(info).members());
       }
       // A newer tier has only its own class, so it has not corrected what a failed attempt left.
-      boolean mayBeOutdated = !archive.isTier() && Leftovers.isMarked(bucket);
+      boolean mayBeOutdated =
+          Leftovers.isMarked(bucket) && (!archive.isTier() || order.lacksCompleteSource());
       if (!order.isOlder() || mayBeOutdated) {
         version.update(same.get(), overwrites || order.isNewer());
         version.annotate(catalog, bytes, overwrites || order.isNewer(), repair);

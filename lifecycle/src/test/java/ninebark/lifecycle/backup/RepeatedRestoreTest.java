@@ -245,6 +245,27 @@ class RepeatedRestoreTest {
   }
 
   @Test
+  void a_newer_tier_does_not_excuse_the_outdated_tags_from_another_tier() throws Exception {
+    var arctic = new MemoryProvider();
+    lost.put("kept", "new", "ARCTIC");
+    var _ = lost.writeTier("ARCTIC", arctic);
+    lost.index.submit(
+        new Command.SetTags(lost.bucket(), KEPT, NULL_VERSION, List.of(new Tag("access", "none"))));
+    var newest = ArchiveFormat.name(lost.writeTier("ARCTIC", arctic).time());
+    var intact = Map.copyOf(arctic.objects);
+    arctic.objects.subMap(newest, newest + "~").replaceAll((_, bytes) -> new byte[bytes.length]);
+    var tiers = Map.of("ARCTIC", arctic, "COLD", writeNewerTier());
+    var store = lost.successor();
+    assertThat(problems(store.recoverFromTiers(tiers))).isNotEmpty();
+    arctic.objects.putAll(intact);
+
+    assertThat(problems(store.recoverFromTiers(tiers)))
+        .singleElement()
+        .asString()
+        .contains("payroll/kept", "has other tags");
+  }
+
+  @Test
   void a_newer_tier_does_not_keep_a_repetition_from_adding_an_annotation() throws Exception {
     annotate();
     var archive = new Archive(provider, lost.cipher);

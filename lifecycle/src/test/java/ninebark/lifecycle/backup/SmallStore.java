@@ -49,7 +49,6 @@ final class SmallStore {
   static final Instant START = Instant.parse("2027-01-01T00:00:00Z");
   private static final ProviderAccess ACCESS = new ProviderAccess("memory", "", "");
   private static final String TIER = "COLD";
-  private static final ProviderAccess TIER_ACCESS = new ProviderAccess("tier", "", "");
 
   Instant now = START;
   BackupPlan plan = new BackupPlan(ACCESS, KEEP, false, START);
@@ -256,21 +255,43 @@ final class SmallStore {
 
   /** Recovers the whole store from the backup, with the operator's choices of restore points. */
   Transcript.Page recover(List<RestorePointId> choices) throws IOException, InterruptedException {
+    return recover(Optional.of(ACCESS), Map.of(), choices);
+  }
+
+  private Transcript.Page recover(
+      Optional<ProviderAccess> backup,
+      Map<String, MemoryProvider> tiers,
+      List<RestorePointId> choices)
+      throws IOException, InterruptedException {
     var transcript = new Transcript();
+    var accesses = new TreeMap<String, ProviderAccess>();
+    tiers.keySet().forEach(name -> accesses.put(name, accessOf(name)));
     var request =
-        new RecoveryRequest(
-            Optional.of(ACCESS), Map.of(), Optional.empty(), List.of(), choices, false);
-    try (var recovery = new StoreRecovery(target(), (_, _, _) -> provider, request, transcript)) {
+        new RecoveryRequest(backup, accesses, Optional.empty(), List.of(), choices, false);
+    try (var recovery =
+        new StoreRecovery(
+            target(),
+            (access, _, _) -> tiers.getOrDefault(access.url(), provider),
+            request,
+            transcript)) {
       recovery.run();
     }
     return transcript.page(0);
   }
 
+  private static ProviderAccess accessOf(String tier) {
+    return new ProviderAccess(tier, "", "");
+  }
+
   /** Lets a minute pass, writes the catalog of a tier to its provider, and returns its id. */
   RestorePointId writeTier(MemoryProvider to) throws IOException {
+    return writeTier(TIER, to);
+  }
+
+  RestorePointId writeTier(String name, MemoryProvider to) throws IOException {
     now = now.plusSeconds(60);
-    var source = new ArchiveSource(id, index, stripes, identities).ofTier(TIER);
-    var head = new PartialBackup(source, cipher, TIER_ACCESS, to, KEEP).write(now).head();
+    var source = new ArchiveSource(id, index, stripes, identities).ofTier(name);
+    var head = new PartialBackup(source, cipher, accessOf(name), to, KEEP).write(now).head();
     return RestorePointId.of(head.orElseThrow().link()).orElseThrow();
   }
 
@@ -281,24 +302,13 @@ final class SmallStore {
 
   Transcript.Page recoverWithTier(MemoryProvider tier, List<RestorePointId> choices)
       throws IOException, InterruptedException {
-    var transcript = new Transcript();
-    var request =
-        new RecoveryRequest(
-            Optional.of(ACCESS),
-            Map.of(TIER, TIER_ACCESS),
-            Optional.empty(),
-            List.of(),
-            choices,
-            false);
-    try (var recovery =
-        new StoreRecovery(
-            target(),
-            (access, _, _) -> access.equals(ACCESS) ? provider : tier,
-            request,
-            transcript)) {
-      recovery.run();
-    }
-    return transcript.page(0);
+    return recover(Optional.of(ACCESS), Map.of(TIER, tier), choices);
+  }
+
+  /** Recovers a store that had no backup from its tiers, which are given by their names. */
+  Transcript.Page recoverFromTiers(Map<String, MemoryProvider> tiers)
+      throws IOException, InterruptedException {
+    return recover(Optional.empty(), tiers, List.of());
   }
 
   private RestoreTarget target() {
