@@ -131,7 +131,9 @@ public record BackupStatus(
             time ->
                 problems.add(
                     new Problem(
-                        "dates new moments " + time + ", because a clock was ahead",
+                        "gives new restore points the future date "
+                            + time
+                            + ", because a clock was ahead",
                         "correct the clock, then start a backup in another folder")));
     if (written.unreadableCount() > 0) {
       problems.add(

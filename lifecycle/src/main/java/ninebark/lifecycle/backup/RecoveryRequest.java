@@ -47,6 +47,6 @@ public record RecoveryRequest(
         .formatted(
             backup.map(ProviderAccess::toString).orElse("(none)"),
             new TreeMap<>(tiers),
-            moment.map(Instant::toString).orElse("the newest moment"));
+            moment.map(Instant::toString).orElse("the newest restore point"));
   }
 }

@@ -48,7 +48,7 @@ public record RestoreRequest(
                 .restorePoint()
                 .map(Object::toString)
                 .or(() -> scope.moment().map(Instant::toString))
-                .orElse("its newest moment"),
+                .orElse("its newest restore point"),
             (overwrites ? " with --overwrite" : "") + (takesOver ? " with --take-over" : ""));
   }
 }

@@ -55,14 +55,14 @@ public final class ArchiveCommand extends CommandGroup {
     @Option(
         names = "--at",
         paramLabel = "TIME",
-        description = "The moment, such as '2 d ago' (default: the newest).")
+        description = "A point in time, such as '2 d ago' (default: the newest restore point).")
     private String time = "";
 
     @Mixin private ArchiveOptions archive;
     @Mixin private RestorePointOption restorePoint;
   }
 
-  @Command(name = "list", description = "List the objects that were current at a moment.")
+  @Command(name = "list", description = "List the objects that were current at a restore point.")
   int list(@Mixin Choice choice) throws IOException {
     read(
         choice,
@@ -78,8 +78,7 @@ public final class ArchiveCommand extends CommandGroup {
 
   @Command(
       name = "extract",
-      description =
-          "Write the objects that were current at a moment as files. No file is replaced.")
+      description = "Write the current objects of a restore point as files. No file is replaced.")
   int extract(
       @Option(
               names = "--to",

@@ -58,7 +58,7 @@ public final class RecoverySources {
       names = "--at",
       paramLabel = "TIME",
       description =
-          "Recover the state of an earlier moment into a new store: '2 d ago', or a time such as 2026-12-24T18:30:00.")
+          "Recover the state of an earlier time into a new store: '2 d ago', or a time such as 2026-12-24T18:30:00.")
   private String time = "";
 
   @Option(

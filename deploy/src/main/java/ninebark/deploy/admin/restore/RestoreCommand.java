@@ -33,13 +33,13 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description = {
-      "Bring a bucket, or a part of it, back to what it was at a moment; or restore a backup.",
+      "Bring a bucket, or a part of it, back to an earlier point in time; or restore a backup.",
       "",
       "Objects that were changed or deleted since get their former content and metadata. Newer ones"
           + " stay, or get a delete marker with --delete. No bytes are copied, and every version"
           + " stays, so a later restore undoes this restore. The bucket must have had versioning then.",
       "",
-      "With --from, this restores a backup into the server on this machine: everything, a bucket or a prefix, at any kept moment. What exists here stays. If it stops, repeat it. Afterwards, lifecycle rules and all that sends data wait for 'ninebark recover resume'. After the loss of a store, use 'ninebark recover store'.",
+      "With --from, this restores a backup into the server on this machine: everything, a bucket or a prefix, from any restore point. Objects that exist here are kept. If the restore is interrupted, repeat the command. Afterwards, lifecycle rules and all that sends data wait for 'ninebark recover resume'. After the loss of a store, use 'ninebark recover store'.",
       "",
       "Examples:",
       "  ninebark restore s3://photos/2026/ --at '10 min ago' --dry-run",
@@ -64,7 +64,8 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      description = "The moment: '10 min ago', '2 d ago', or a time such as 2026-12-24T18:30:00.")
+      description =
+          "The point in time: '10 min ago', '2 d ago', or a time such as 2026-12-24T18:30:00.")
   private String time = "";
 
   @Option(
@@ -123,7 +124,7 @@ public final class RestoreCommand implements Callable<Integer> {
       throw invalid("--overwrite: expected --from with a backup");
     }
     if (time.isEmpty()) {
-      throw invalid("expected --at with a moment, or --from with a backup");
+      throw invalid("expected --at with a point in time, or --from with a backup");
     }
     if (!address.startsWith(SCHEME) || address.length() == SCHEME.length()) {
       throw invalid("expected s3://BUCKET or s3://BUCKET/PREFIX, found '" + address + "'");
