@@ -63,6 +63,8 @@ public final class Archive {
 
   private Optional<Damage> firstDamage = Optional.empty();
 
+  private RecordObserver recordObserver = _ -> {};
+
   /** See {@link #limitRecordsOf}. */
   private OptionalInt maxRecordBytes = OptionalInt.empty();
 
@@ -70,6 +72,11 @@ public final class Archive {
 
   /** A pack that a read has found missing or changed. */
   public record Damage(StripeId pack, String description) {}
+
+  /** Sees each range of the settings, tables and pages that are read. */
+  interface RecordObserver {
+    void see(PackRange range) throws IOException;
+  }
 
   private record Window(StripeId pack, Optional<String> version, int offset, ByteBuffer bytes) {
     /** Returns true if the range is within so many lengths of the window from its start. */
@@ -266,9 +273,14 @@ public final class Archive {
         maxBytes);
     var joined = ByteBuffer.allocate(ranges.stream().mapToInt(PackRange::length).sum());
     for (var range : ranges) {
+      recordObserver.see(range);
       joined.put(read(range));
     }
     return joined.array();
+  }
+
+  void setRecordObserver(RecordObserver observer) {
+    recordObserver = observer;
   }
 
   /** Returns the first damage that reads have met, also if a mirror has made up for it. */
@@ -279,7 +291,7 @@ public final class Archive {
   /** Reads a range. Neighbouring ranges share requests. */
   public byte[] read(PackRange range) throws IOException {
     try {
-      return read(range.pack(), range);
+      return readCopy(range.pack(), range);
     } catch (DamagedObjectException | ReadRefusedException first) {
       if (first instanceof DamagedObjectException && firstDamage.isEmpty()) {
         firstDamage = Optional.of(new Damage(range.pack(), Failures.describe(first)));
@@ -288,7 +300,7 @@ public final class Archive {
         throw first;
       }
       try {
-        return read(range.mirror().get(), range);
+        return readCopy(range.mirror().get(), range);
       } catch (DamagedObjectException second) {
         first.addSuppressed(second);
         throw first;
@@ -296,7 +308,8 @@ public final class Archive {
     }
   }
 
-  private byte[] read(StripeId pack, PackRange range) throws IOException {
+  /** Reads a range from either its pack or its mirror, without a fallback to the other copy. */
+  byte[] readCopy(StripeId pack, PackRange range) throws IOException {
     var name = ArchiveFormat.name(pack);
     return versions.read(
         name,

@@ -44,6 +44,16 @@ public final class DigestCheck {
   }
 
   private void check(Manifest manifest, Predicate<StripeId> isInScope) throws IOException {
+    // The walk needs only one copy of each record, so it would not notice that the other is forged.
+    archive.setRecordObserver(range -> check(range, isInScope));
+    try {
+      walk(manifest, isInScope);
+    } finally {
+      archive.setRecordObserver(_ -> {});
+    }
+  }
+
+  private void walk(Manifest manifest, Predicate<StripeId> isInScope) throws IOException {
     var settingsPack = manifest.settings().getFirst().pack();
     if (isInScope.test(settingsPack)) {
       try {
@@ -71,11 +81,13 @@ public final class DigestCheck {
   }
 
   private void check(PackRange range, Predicate<StripeId> isInScope) throws IOException {
-    if (isInScope.test(range.pack()) && isSelected.test(range.pack())) {
-      try {
-        var _ = archive.read(range);
-      } catch (DamagedObjectException lost) {
-        damage.accept(range.pack(), Failures.describe(lost));
+    for (var copy : range.packs()) {
+      if (isInScope.test(copy) && isSelected.test(copy)) {
+        try {
+          var _ = archive.readCopy(copy, range);
+        } catch (DamagedObjectException lost) {
+          damage.accept(copy, Failures.describe(lost));
+        }
       }
     }
   }

@@ -659,7 +659,7 @@ public final class ManifestWriter {
 
     private StoreSettings.OfBucket describe(Bucket bucket) throws IOException {
       var documents = new HashMap<DocumentName, List<PackRange>>();
-      for (var name : bucket.documents()) {
+      for (var name : bucket.documents().stream().filter(StoreSettings::isRestored).toList()) {
         var text = source.index().query(new Query.ReadDocument(bucket.id(), name));
         if (text.isPresent()) {
           documents.put(name, records.add(ArchiveFormat.DOCUMENT, text.get()));

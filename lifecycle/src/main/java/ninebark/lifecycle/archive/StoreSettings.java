@@ -35,6 +35,16 @@ public record StoreSettings(
   /** The documents of identities, by their names in the index. */
   record IdentityDocuments(Map<String, String> byName) {}
 
+  /**
+   * Returns true if a restore brings a document of a bucket back. A restored store must not act on
+   * other stores, because it may be a trial beside the original. The other documents are not
+   * archived either, because they contain the access keys of those stores.
+   */
+  public static boolean isRestored(DocumentName name) {
+    return name.equals(DocumentName.OF_MINIO_CLIENT)
+        || !(name.kind().startsWith("ninebark-") || name.equals(DocumentName.REPLICATION));
+  }
+
   Stream<PackRange> ranges() {
     return Stream.concat(
         identities.stream(),

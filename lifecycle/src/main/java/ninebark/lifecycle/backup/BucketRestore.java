@@ -200,7 +200,7 @@ record BucketRestore(
     }
     var names = new HashSet<>(bucket.documents());
     names.addAll(saved.documents().keySet());
-    names.removeIf(name -> !isRestored(name));
+    names.removeIf(name -> !StoreSettings.isRestored(name));
     for (var name : names) {
       var label = (name.kind() + " " + name.id()).strip();
       try {
@@ -216,12 +216,6 @@ record BucketRestore(
       }
     }
     return changes;
-  }
-
-  /** A restored store must not act on other stores: it may be a trial beside the original. */
-  private static boolean isRestored(DocumentName name) {
-    return name.equals(DocumentName.OF_MINIO_CLIENT)
-        || !(name.kind().startsWith("ninebark-") || name.equals(DocumentName.REPLICATION));
   }
 
   private Command<Reply.ChangeBucket> set(BucketId id, DocumentName name, Optional<String> text) {

@@ -220,6 +220,7 @@ final class StoreRestore {
         hold.setIdentityEpoch(Math.max(0, settings.identityEpoch() - 1));
         if (records.identities().isPresent()) {
           restoreIdentities(identities, request.overwrites() || isSameStore);
+          noteExposedSecrets(settings, identities);
         }
         if (transcript.problemCount() == earlierProblemCount) {
           hold.setIdentityEpoch(settings.identityEpoch());
@@ -493,7 +494,7 @@ final class StoreRestore {
     }
     if (!target.canExtendRootKey()) {
       throw new IOException(
-          "this store's root key comes from NINEBARK_ROOT_KEY: append the lines of the saved key to it, with commas, and restart");
+          "this store's root key comes from NINEBARK_ROOT_KEY: append the lines of the saved key to it, and after them a new key of 64 hexadecimal digits, all separated by commas. Then restart the store, and repeat the command");
     }
     target.identities().adoptRootKey(savedKey);
     transcript.note(
@@ -517,6 +518,14 @@ final class StoreRestore {
     here.keySet().stream()
         .filter(name -> !saved.containsKey(name))
         .forEach(name -> transcript.note(name + ": is not in the backup, and stays"));
+  }
+
+  /** An earlier restore point brings back the access keys that were replaced after a theft. */
+  private void noteExposedSecrets(StoreSettings settings, Map<String, String> identities) {
+    if (!identities.isEmpty() && archive.hasReplacedKey(settings.identities().getFirst().pack())) {
+      transcript.note(
+          "The users' secret keys in this restore point can be read with a root key that has since been replaced. If that key was stolen, give the users new access keys before clients can reach the store.");
+    }
   }
 
   private void restoreKmsKeys(Map<String, String> saved, Set<String> arns) throws IOException {

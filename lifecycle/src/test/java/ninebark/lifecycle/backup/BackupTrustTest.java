@@ -2160,28 +2160,50 @@ class BackupTrustTest {
     assertClean(store.check());
     assertThat(namesOf(first).isEmpty()).isEqualTo(isOriginPruned);
 
-    // A pack and its mirror have the same bytes before their trailers, and are forged together.
+    // Each copy of a pack is forged alone, so that an intact mirror could conceal the forgery.
     var archive = new Archive(provider, store.cipher);
-    var packsByContent = new TreeMap<String, Map<String, byte[]>>();
-    for (var pack : provider.objects.tailMap(ArchiveFormat.PACKS).entrySet()) {
-      if (archive.hasReplacedKey(ArchiveFormat.packOf(pack.getKey()).orElseThrow())) {
-        int end = pack.getValue().length - ArchiveFormat.TRAILER_BYTES;
-        packsByContent
-            .computeIfAbsent(new String(pack.getValue(), 0, end, ISO_8859_1), _ -> new TreeMap<>())
-            .put(pack.getKey(), pack.getValue());
-      }
-    }
-    assertThat(packsByContent).hasSizeGreaterThan(3);
-    for (var copies : packsByContent.values()) {
-      for (var copy : copies.entrySet()) {
-        var name = copy.getKey();
-        provider.objects.put(
-            name, ForgedManifests.forgePack(forger.cipher, name, copy.getValue(), 20));
-      }
-      assertProblem(store.check(), "was changed");
-      provider.objects.putAll(copies);
+    var packs = new TreeMap<>(provider.objects.tailMap(ArchiveFormat.PACKS));
+    packs
+        .keySet()
+        .removeIf(name -> !archive.hasReplacedKey(ArchiveFormat.packOf(name).orElseThrow()));
+    assertThat(packs).hasSizeGreaterThan(5);
+    for (var pack : packs.entrySet()) {
+      var name = pack.getKey();
+      provider.objects.put(
+          name, ForgedManifests.forgePack(forger.cipher, name, pack.getValue(), 20));
+      assertProblem(store.check(), name + ": was changed");
+      provider.objects.put(name, pack.getValue());
     }
     assertClean(store.check());
+  }
+
+  @Test
+  void a_backup_has_no_access_key_of_a_second_site_or_an_origin() throws Exception {
+    var store = store(2);
+    var policy = DocumentName.of("policy");
+    for (var name :
+        List.of(policy, DocumentName.ORIGIN, DocumentName.of("ninebark-replication-targets"))) {
+      store.index.submit(new Command.PutDocument(store.bucket(), name, "text"));
+    }
+
+    var archive = new Archive(provider, store.cipher);
+    var settings = archive.settings(archive.manifests().read(store.backUp(), 0).manifest());
+
+    assertThat(settings.buckets().getFirst().documents()).containsOnlyKeys(policy);
+  }
+
+  @Test
+  void a_restore_says_so_if_a_replaced_root_key_reveals_the_restored_access_keys()
+      throws Exception {
+    var store = store(2);
+    var _ = store.identities.add(Map.of("user/anna", "secret"));
+    var before = store.backUp();
+    assertThat(store.successor().restore().lines()).noneMatch(line -> line.contains("stolen"));
+    store.keys.add(SECOND_KEY);
+    store.backUp();
+
+    assertThat(store.successor().restoreAt(before.plusSeconds(30)).lines())
+        .anyMatch(line -> line.contains("If that key was stolen"));
   }
 
   @Test
