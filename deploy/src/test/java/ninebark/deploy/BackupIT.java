@@ -184,7 +184,8 @@ class BackupIT {
             "/backup/restore",
             "/backup/keep",
             "/keys/rotate",
-            "/keys/end-sessions")) {
+            "/keys/end-sessions",
+            "/nodes/invite")) {
       assertThatThrownBy(() -> intruder.command(path, Map.of())).hasMessageContaining("status 403");
     }
     KEYS.forEach(key -> s3.deleteObject(r -> r.bucket(BUCKET).key(key)));

@@ -173,7 +173,6 @@ final class StoreAdmin {
             .endpoints();
     endpoints.putAll(
         upkeep.map(members -> MachineEndpoints.withRemoval(disks, members)).orElse(disks));
-    endpoints.putAll(MachineEndpoints.invite(data.admission, data.index, data.map));
     Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
     endpoints.putAll(
@@ -203,6 +202,8 @@ final class StoreAdmin {
     var backup =
         new BackupEndpoints(s3.backup, s3.restores, s3.rehearsals, data.localKey.accessKeyId());
     endpoints.putAll(backup.endpoints());
+    endpoints.putAll(
+        MachineEndpoints.invite(data.admission, data.index, data.map, backup::protecting));
     endpoints.putAll(new TierEndpoints(s3.tierCommands, s3.tiers, workers.reencodings).endpoints());
     var preview =
         new HeldWork(

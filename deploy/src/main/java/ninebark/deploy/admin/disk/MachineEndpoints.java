@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.member.Admission;
 import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.gateway.services.admin.AdminAction;
@@ -40,20 +41,25 @@ public final class MachineEndpoints {
    * Returns the endpoint {@code POST /nodes/invite}.
    *
    * @param admission empty in a cluster with separate roles
+   * @param protectingBackup restricts the endpoint, because a member can stop the backup
    */
   public static Map<String, AdminEndpoint> invite(
-      Optional<Admission> admission, Index index, Supplier<ClusterMap> map) {
+      Optional<Admission> admission,
+      Index index,
+      Supplier<ClusterMap> map,
+      UnaryOperator<AdminEndpoint.Handler> protectingBackup) {
     return Map.of(
         INVITE,
         AdminEndpoint.post(
             AdminAction.INVITE_MACHINES,
-            request ->
-                admission.isPresent()
-                    ? invite(admission.get(), index, map.get(), request)
-                    : Response.error(
-                        409,
-                        "this cluster has its own authority and configuration files: use 'ninebark"
-                            + " cert invite', and then 'ninebark node add'")));
+            protectingBackup.apply(
+                request ->
+                    admission.isPresent()
+                        ? invite(admission.get(), index, map.get(), request)
+                        : Response.error(
+                            409,
+                            "this cluster has its own authority and configuration files: use 'ninebark"
+                                + " cert invite', and then 'ninebark node add'"))));
   }
 
   /** Returns the reason why no machine may join this store now. */

@@ -179,9 +179,14 @@ public final class Admission implements AutoCloseable {
     var token = JoinToken.make(own.keys(), self.host(), self.port());
     var expiry = now.plus(validity);
     invitations.add(
-        new Membership.Invitation(token.secretText(), expiry, replaces, Optional.empty()));
+        new Membership.Invitation(
+            token.secretText(), expiry, rootKeyCount(), replaces, Optional.empty()));
     member.update(current -> current.withInvitations(invitations));
     return new Token(token, self, expiry);
+  }
+
+  private int rootKeyCount() {
+    return storeKeys.orElseThrow().versions().versions().size();
   }
 
   private final class Handler implements MemberPort.Handler {
@@ -259,6 +264,10 @@ public final class Admission implements AutoCloseable {
     if (invitation.filter(one -> clock.instant().isAfter(one.expiry())).isPresent()) {
       return MemberReply.refused("the token has expired" + NEW_TOKEN);
     }
+    // The holder of a stolen root key could have made the token, and would receive the new key.
+    if (invitation.filter(one -> one.rootKeyCount() < rootKeyCount()).isPresent()) {
+      return MemberReply.refused("the token was made before the root key was replaced" + NEW_TOKEN);
+    }
     // These checks come before any change, so that a wrong option costs no token and no restart.
     if (invitation.isPresent()) {
       requireFreeAddress(machines, applicant, invitation.get());
@@ -306,7 +315,8 @@ public final class Admission implements AutoCloseable {
     var invitations = new ArrayList<>(member.get().invitations());
     invitations.set(
         invitations.indexOf(used),
-        new Membership.Invitation(used.secret(), used.expiry(), used.replaces(), Optional.of(key)));
+        new Membership.Invitation(
+            used.secret(), used.expiry(), used.rootKeyCount(), used.replaces(), Optional.of(key)));
     member.update(now -> now.withInvitations(invitations));
   }
 

@@ -60,12 +60,17 @@ public record Membership(
   /**
    * A token that this machine has made.
    *
+   * @param rootKeyCount the number of versions that the root key had when the token was made
    * @param replaces the name of the member whose place the new machine takes
    * @param usedBy the fingerprint of the key that has used the token. That machine may use it
    *     again, because it may not have received the reply
    */
   public record Invitation(
-      String secret, Instant expiry, Optional<String> replaces, Optional<String> usedBy) {
+      String secret,
+      Instant expiry,
+      int rootKeyCount,
+      Optional<String> replaces,
+      Optional<String> usedBy) {
     /** Omits the secret. */
     @Override
     public String toString() {

@@ -220,6 +220,16 @@ class JoiningTest {
   }
 
   @Test
+  void a_rotation_of_the_root_key_ends_the_unused_tokens() throws IOException {
+    beMember();
+    var token = invite();
+    rootKeys.add(RootKeys.Version.random());
+
+    assertThatThrownBy(() -> join("second", token)).hasMessageContaining("root key was replaced");
+    assertThat(join("second", invite()).machines().members()).hasSize(2);
+  }
+
+  @Test
   void a_machine_sends_nothing_to_a_server_of_another_authority() throws IOException {
     var other = freeAddress();
     var impostor = listen(other, strangerKeys());
