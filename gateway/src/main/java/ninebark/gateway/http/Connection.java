@@ -7,11 +7,15 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One client's HTTP connection. Parses requests, hands each to a virtual thread, one after the
@@ -27,6 +31,8 @@ import java.util.OptionalLong;
 // Failures of a channel arrive as exceptionCaught or channelInactive; its futures can be ignored.
 @SuppressWarnings("FutureReturnValueIgnored")
 final class Connection extends ChannelInboundHandlerAdapter {
+  private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+
   private static final int READ_AHEAD_BYTES = 8 * 1024;
 
   /** Request line and headers together. S3 allows 8 KiB of headers; presigned URLs are long too. */
@@ -157,7 +163,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    // The client reset the connection: no response can be sent.
+    // Any client can cause a reset or an error of TLS, so only the server's own faults are logged.
+    if (!(cause instanceof IOException || cause instanceof DecoderException)) {
+      LOG.error(
+          "connection from {}: closed after an internal error",
+          ctx.channel().remoteAddress(),
+          cause);
+    }
     ctx.close();
   }
 
