@@ -139,32 +139,20 @@ final class KeysCommand extends CommandGroup {
           boolean endsSessions,
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    if (endsSessions) {
-      return server.print(
-          to -> to.command(KeysEndpoints.END_SESSIONS, Map.of()),
-          KeysEndpoints.EndOfSessions.class,
-          KeysCommand::describe);
-    }
+    var sessions =
+        endsSessions
+            ? "All temporary access keys, console logins and shared links under earlier root keys have ended.\n"
+                + "A stolen root key can also reveal other secrets, so continue with 'If the root key was stolen' in ENCRYPTION.md.\n"
+            : "Temporary access keys under the old key work for another 36 hours. If that key"
+                + " may be stolen, end them now: ninebark keys rotate --end-sessions\n";
     return server.print(
-        to -> to.command(KeysEndpoints.ROTATE, Map.of()),
+        to ->
+            to.command(endsSessions ? KeysEndpoints.END_SESSIONS : KeysEndpoints.ROTATE, Map.of()),
         KeysEndpoints.Rotation.class,
         rotation ->
-            describe(rotation)
-                + "Temporary access keys under the old key work for another 36 hours. If that key"
-                + " may be stolen, end them now: ninebark keys rotate --end-sessions\n");
-  }
-
-  private static String describe(KeysEndpoints.Rotation rotation) {
-    return "The root key is replaced, and %s encrypted under the new one. Now back it up: ninebark keys backup FILE\n"
-        .formatted(Amounts.count(rotation.secretCount(), "user or key is", "users and keys are"));
-  }
-
-  private static String describe(KeysEndpoints.EndOfSessions end) {
-    return end.rotation()
-            .map(KeysCommand::describe)
-            .orElse(
-                "The root key comes from %s, so this command has not replaced it. The last key in that variable stays in use.\n"
-                    .formatted(RootKey.VARIABLE))
-        + "All temporary access keys, console logins and shared links under earlier root keys have ended.\n";
+            "The root key is replaced, and %s encrypted under the new one. Now back it up: ninebark keys backup FILE\n%s"
+                .formatted(
+                    Amounts.count(rotation.secretCount(), "user or key is", "users and keys are"),
+                    sessions));
   }
 }

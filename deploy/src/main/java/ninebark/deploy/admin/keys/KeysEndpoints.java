@@ -3,7 +3,6 @@ package ninebark.deploy.admin.keys;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.access.identities.IamResource.KmsKey;
@@ -25,9 +24,9 @@ import ninebark.gateway.services.kms.KeyUseMonitor;
  *   <li>{@code POST /keys/delete} with {@code key=} and {@code days=}: destroys a key after this
  *       time
  *   <li>{@code POST /keys/rotate}: gives the root key a new version
- *   <li>{@code POST /keys/end-sessions}: does the same, unless the key comes from the environment,
- *       and ends the sessions under all earlier versions. It is no parameter of the rotation,
- *       because a server of release 0.1.0 would ignore that.
+ *   <li>{@code POST /keys/end-sessions}: does the same, and ends the sessions under all earlier
+ *       versions. It is no parameter of the rotation, because a server of release 0.1.0 would
+ *       ignore that.
  * </ul>
  */
 public record KeysEndpoints(
@@ -52,13 +51,6 @@ public record KeysEndpoints(
    */
   public record Rotation(int secretCount) {}
 
-  /**
-   * The response to the end of sessions.
-   *
-   * @param rotation empty if the root key comes from the environment
-   */
-  public record EndOfSessions(Optional<Rotation> rotation) {}
-
   public Map<String, AdminEndpoint> endpoints() {
     return Map.of(
         KEYS,
@@ -66,9 +58,9 @@ public record KeysEndpoints(
         DELETE,
         AdminEndpoint.post(AdminAction.MANAGE_KEYS, this::delete),
         ROTATE,
-        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::rotate)),
+        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(_ -> rotate(false))),
         END_SESSIONS,
-        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(this::endSessions)));
+        AdminEndpoint.post(AdminAction.MANAGE_KEYS, protectingBackup.apply(_ -> rotate(true))));
   }
 
   private Response show(Request request) throws IOException {
@@ -120,30 +112,18 @@ public record KeysEndpoints(
     return show(request);
   }
 
-  private Response rotate(Request request) throws IOException {
+  private Response rotate(boolean endsSessions) throws IOException {
     if (rootKey.isInEnvironment()) {
       return Response.error(
           409,
           ("the root key comes from %1$s: append a comma and a new key of 64 hexadecimal digits to"
-                  + " %1$s, then restart the gateways one after another")
+                  + " %1$s, then restart the gateways one after another. That also ends all sessions")
               .formatted(RootKey.VARIABLE));
     }
-    return Response.json(complete(identities.rootKeyRotation().rotate()));
-  }
-
-  private Response endSessions(Request request) throws IOException {
-    if (rootKey.isInEnvironment()) {
-      identities.rootKeyRotation().endOldSessions();
-      return Response.json(new EndOfSessions(Optional.empty()));
-    }
-    var rotation = complete(identities.rootKeyRotation().rotateAndEndSessions());
-    return Response.json(new EndOfSessions(Optional.of(rotation)));
-  }
-
-  /** Encrypts the secrets again that lie outside the identities. */
-  private Rotation complete(int secretCount) throws IOException {
+    var rotation = identities.rootKeyRotation();
+    int secretCount = endsSessions ? rotation.rotateAndEndSessions() : rotation.rotate();
     origins.sealAgain();
     replicationTargets.sealAgain();
-    return new Rotation(secretCount);
+    return Response.json(new Rotation(secretCount));
   }
 }

@@ -72,7 +72,8 @@ public final class ConsoleSessions {
     var last = session.issued().plus(MAX_TIME);
     var next = now.plus(IDLE_TIME);
     var expires = next.isBefore(last) ? next : last;
-    return expires.isAfter(session.expires())
+    // A login that a replaced root key has forged with a future date would never end.
+    return expires.isAfter(session.expires()) && !session.issued().isAfter(next)
         ? Optional.of(cookie(session.until(expires).seal(secrets)))
         : Optional.empty();
   }

@@ -38,17 +38,6 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
     return rotateAfter(List.of(), history -> history.withoutOldSessions(clock.instant()));
   }
 
-  /** Ends the sessions under all versions but the newest, where the operator adds the versions. */
-  public void endOldSessions() throws IOException {
-    var _ =
-        identities.commit(
-            base -> {
-              var now = clock.instant();
-              var ended = base.rootKeys().with(secrets, now).withoutOldSessions(now);
-              return new Change<>(ended, row(ended));
-            });
-  }
-
   /** Returns those of these versions that this store lacks. */
   public List<RootKeys.Version> missing(List<RootKeys.Version> versions) {
     var known = secrets.rootKeys().versions().stream().map(SecretBox::fingerprint).toList();
@@ -79,14 +68,23 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
   /**
    * Makes the versions known that this process was started with. From then on, no process starts
    * with another key.
+   *
+   * <p>A version that the operator has added ends all sessions, because nothing says whether the
+   * replaced version was stolen. A later command would come too late: a forged session could have
+   * been renewed under the new version by then.
    */
   void publish() throws IOException {
     var _ =
         identities.commit(
             base -> {
-              var complete = base.rootKeys().with(secrets, clock.instant());
-              return new Change<>(
-                  complete, complete.equals(base.rootKeys()) ? Map.of() : row(complete));
+              var now = clock.instant();
+              var complete = base.rootKeys().with(secrets, now);
+              if (complete.equals(base.rootKeys())) {
+                return new Change<>(complete, Map.of());
+              }
+              boolean isNewStore = base.rootKeys().versions().isEmpty();
+              var published = isNewStore ? complete : complete.withoutOldSessions(now);
+              return new Change<>(published, row(published));
             });
   }
 

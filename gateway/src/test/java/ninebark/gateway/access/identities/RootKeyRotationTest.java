@@ -248,19 +248,38 @@ class RootKeyRotationTest {
   }
 
   @Test
-  void sessions_can_be_ended_after_the_operator_has_added_a_key() throws IOException {
+  void a_key_that_the_operator_adds_ends_the_sessions_before_any_can_be_renewed()
+      throws IOException {
     var keys = RootKeys.of(FIRST);
-    addUsers(gateway(keys), keys);
+    var running = gateway(keys);
     var old = tokenOfRootUser(keys.newest());
+    assertThat(running.find("ASIA1", old)).isPresent();
     now = now.plusSeconds(1);
     var added = RootKeys.Version.random();
-    var gateway = gateway(new RootKeys("variable", List.of(keys.newest(), added), _ -> {}));
-    assertThat(gateway.find("ASIA1", old)).isPresent();
 
-    gateway.rootKeyRotation().endOldSessions();
+    var restarted = gateway(new RootKeys("variable", List.of(keys.newest(), added), _ -> {}));
 
-    assertThat(gateway.find("ASIA1", tokenOfRootUser(added))).isPresent();
-    assertThatThrownBy(() -> gateway.find("ASIA1", old)).hasMessageContaining("token");
+    var _ = running.refresh();
+    for (var each : List.of(restarted, running)) {
+      assertThat(each.find("ASIA1", tokenOfRootUser(added))).isPresent();
+      assertThatThrownBy(() -> each.find("ASIA1", old)).hasMessageContaining("token");
+    }
+  }
+
+  @Test
+  void a_login_that_is_forged_with_a_future_date_is_not_renewed_under_the_new_key()
+      throws IOException {
+    var keys = RootKeys.of(FIRST);
+    var gateway = gateway(keys);
+    var sessions = new ConsoleSessions(gateway, new SecretBox(keys));
+    var real = sessions.cookie(tokenOfRootUser(keys.newest()).orElseThrow());
+    var nextYear = now.plus(Duration.ofDays(365));
+    var forged = sessions.cookie(tokenOfRootUser(keys.newest(), nextYear).orElseThrow());
+    int _ = gateway.rootKeyRotation().rotate();
+    now = now.plus(Duration.ofMinutes(45));
+
+    assertThat(sessions.renewed(sessions.open(real, now).orElseThrow(), now)).isPresent();
+    assertThat(sessions.renewed(sessions.open(forged, now).orElseThrow(), now)).isEmpty();
   }
 
   @Test
@@ -297,6 +316,10 @@ class RootKeyRotationTest {
 
   /** Returns a token that needs no secret but one version of the root key. */
   private Optional<String> tokenOfRootUser(RootKeys.Version version) {
+    return tokenOfRootUser(version, now);
+  }
+
+  private Optional<String> tokenOfRootUser(RootKeys.Version version, Instant issued) {
     return Optional.of(
         new Session(
                 "ASIA1",
@@ -308,7 +331,7 @@ class RootKeyRotationTest {
                 List.of(),
                 Map.of(),
                 Map.of(),
-                now,
+                issued,
                 now.plus(Duration.ofHours(1)),
                 Session.DIRECTORY)
             .seal(new SecretBox(version.key())));
