@@ -51,6 +51,7 @@ final class Leftovers {
 
   private Optional<BucketId> current = Optional.empty();
   private boolean hasFallenBack;
+  private boolean hasSkippedCatalog;
 
   /**
    * An archive whose versions belong in a bucket.
@@ -114,6 +115,11 @@ final class Leftovers {
     }
   }
 
+  /** Notes that the command does not read one of the catalogs, which may have any bucket. */
+  void skip() {
+    hasSkippedCatalog = true;
+  }
+
   /** Marks a held bucket. */
   void mark(BucketId bucket) throws IOException {
     var held = new RestoreHold(index).find(bucket);
@@ -144,7 +150,7 @@ final class Leftovers {
       for (var bucket : page) {
         if (hasSource(bucket.id())) {
           compare(bucket, sources.get(bucket.id()));
-        } else if (scope.bucket().isEmpty()) {
+        } else if (scope.bucket().isEmpty() && !hasSkippedCatalog) {
           transcript.problem(describe("bucket " + bucket.name()));
         }
         after = Optional.of(bucket.id());

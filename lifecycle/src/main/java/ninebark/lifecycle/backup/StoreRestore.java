@@ -184,6 +184,11 @@ final class StoreRestore {
     if (isOfAnotherStore(manifest)) {
       return;
     }
+    boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
+    if (isOwn && isTakeOverByIntactIndex()) {
+      takeOverOwnTier(manifest, leftovers, !hasFallenBack);
+      return;
+    }
     transcript.note("Restoring the state of " + manifest.time() + ".");
     var records = SavedSettings.read(archive, manifest, transcript::problem);
     if (hasFallenBack || !records.isIntact()) {
@@ -239,7 +244,6 @@ final class StoreRestore {
               transcript.problem(damage);
               leftovers.fallBack();
             });
-    boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
     var places = new VersionOrder(target.index(), archive, manifest, isOwn);
     var cursor =
         new RestoreCursor(
@@ -342,6 +346,31 @@ final class StoreRestore {
       updateOwnBackup(manifest, !isOwn && earlier.covers(RestoreHold.Scope.DISKS) && hasSucceeded);
     }
     finishHold(settings, hasSucceeded);
+  }
+
+  /** Returns true if the index was not lost, and the operator has not asked for older data. */
+  private boolean isTakeOverByIntactIndex() throws IOException {
+    return request.takesOver()
+        && request.mergesSources()
+        && !request.overwrites()
+        && !hold.state().covers(RestoreHold.Scope.DISKS);
+  }
+
+  /**
+   * Takes over a tier whose catalog this index has written itself, for example to replace a lost
+   * ownership record. Nothing is restored, because whatever only the catalog has was deleted later.
+   */
+  private void takeOverOwnTier(Manifest manifest, Leftovers leftovers, boolean hasSucceeded)
+      throws IOException {
+    var tier = request.tier().orElseThrow();
+    placeHold();
+    takeOver(tier, manifest);
+    hold.setTierRestored(tier, hasSucceeded);
+    if (backup.isEmpty()) {
+      leftovers.skip();
+    }
+    transcript.note(
+        "This store has written the tier's catalog itself, so it has nothing to restore from it.");
   }
 
   /**

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
@@ -263,6 +264,35 @@ class RepeatedRestoreTest {
         .singleElement()
         .asString()
         .contains("payroll/kept", "has other tags");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_store_that_takes_over_its_own_tier_gets_nothing_back_that_it_has_deleted(
+      boolean isRolledBack) throws Exception {
+    var store = lost;
+    var tier = new MemoryProvider();
+    store.put("deleted", "old", "COLD");
+    store.index.submit(new Command.CreateBucket(new BucketName("gone"), SmallStore.OWNER, "here"));
+    var _ = store.identities.add(Map.of("user revoked", "secret"));
+    var _ = store.writeTier(tier);
+    var earlierNames = Set.copyOf(tier.objects.keySet());
+    store.put("kept", "new", "COLD");
+    var _ = store.writeTier(tier);
+    if (isRolledBack) {
+      tier.objects.keySet().retainAll(earlierNames);
+    }
+    // A copy has the id and the index of the store, but none of its users.
+    var later = store.copy(provider);
+    later.delete("deleted");
+    later.index.submit(new Command.DeleteBucket(later.index.findBucket("gone").orElseThrow().id()));
+
+    var report = later.recoverFromTiers(Map.of("COLD", tier));
+
+    assertThat(report.problemCount() > 0).as("%s", report).isEqualTo(isRolledBack);
+    assertThat(later.identities.export()).isEmpty();
+    assertThat(later.contents()).containsOnlyKeys("kept");
+    assertThat(later.index.findBucket("gone")).isEmpty();
   }
 
   @Test
