@@ -202,8 +202,7 @@ final class StoreAdmin {
     var backup =
         new BackupEndpoints(s3.backup, s3.restores, s3.rehearsals, data.localKey.accessKeyId());
     endpoints.putAll(backup.endpoints());
-    endpoints.putAll(
-        MachineEndpoints.invite(data.admission, data.index, data.map, backup::protecting));
+    endpoints.putAll(MachineEndpoints.invite(data.admission, data.index, data.map, backup::local));
     endpoints.putAll(new TierEndpoints(s3.tierCommands, s3.tiers, workers.reencodings).endpoints());
     var preview =
         new HeldWork(

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.member.Admission;
 import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.gateway.services.admin.AdminAction;
@@ -41,25 +41,24 @@ public final class MachineEndpoints {
    * Returns the endpoint {@code POST /nodes/invite}.
    *
    * @param admission empty in a cluster with separate roles
-   * @param protectingBackup restricts the endpoint, because a member can stop the backup
+   * @param local makes an endpoint that no access key may use. A token yields the root key, and
+   *     would outlive the revocation of a stolen access key
    */
   public static Map<String, AdminEndpoint> invite(
       Optional<Admission> admission,
       Index index,
       Supplier<ClusterMap> map,
-      UnaryOperator<AdminEndpoint.Handler> protectingBackup) {
+      Function<AdminEndpoint.Handler, AdminEndpoint> local) {
     return Map.of(
         INVITE,
-        AdminEndpoint.post(
-            AdminAction.INVITE_MACHINES,
-            protectingBackup.apply(
-                request ->
-                    admission.isPresent()
-                        ? invite(admission.get(), index, map.get(), request)
-                        : Response.error(
-                            409,
-                            "this cluster has its own authority and configuration files: use 'ninebark"
-                                + " cert invite', and then 'ninebark node add'"))));
+        local.apply(
+            request ->
+                admission.isPresent()
+                    ? invite(admission.get(), index, map.get(), request)
+                    : Response.error(
+                        409,
+                        "this cluster has its own authority and configuration files: use 'ninebark"
+                            + " cert invite', and then 'ninebark node add'")));
   }
 
   /** Returns the reason why no machine may join this store now. */

@@ -32,9 +32,6 @@ public enum AdminAction {
   /** Rotates the root key. */
   MANAGE_KEYS("ManageKeys"),
 
-  /** Makes tokens for new machines, which receive the root key and the keys of the root account. */
-  INVITE_MACHINES("InviteMachines"),
-
   /** Adds, drains, replaces and removes disks, nodes and remote tiers, and finishes upgrades. */
   MANAGE_DISKS("ManageDisks"),
 
