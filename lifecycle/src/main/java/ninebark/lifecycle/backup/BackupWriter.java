@@ -56,7 +56,7 @@ final class BackupWriter {
     var before = state.written(plan);
     try {
       return new Round(plan, before, now).write();
-    } catch (IOException failure) {
+    } catch (IOException | RuntimeException failure) {
       if (!Thread.currentThread().isInterrupted()) {
         state.save(
             before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));

@@ -48,17 +48,18 @@ final class StoreRecovery implements AutoCloseable {
 
   void run() throws IOException, InterruptedException {
     var hold = new RestoreHold(target.index());
+    var plan = new BackupState(target.index(), target.cipher()).plan();
     // A recovered index still knows the address and the access key of its backup.
     var ownBackup =
         hold.state().covers(RestoreHold.Scope.DISKS)
-            ? new BackupState(target.index(), target.cipher()).plan().map(BackupPlan::access)
+            ? plan.map(BackupPlan::access)
             : Optional.<ProviderAccess>empty();
     var backup = request.backup().or(() -> ownBackup);
     if (backup.isEmpty() && request.tiers().isEmpty()) {
       transcript.note("Found no backup and no tier to recover from; see --from and --tier.");
       return;
     }
-    if (backup.isEmpty()) {
+    if (backup.isEmpty() && plan.isEmpty()) {
       transcript.note("No backup is known. If the store had one, repeat the command with --from.");
     }
     var copies = new TierCopies(!request.skipsTierData());

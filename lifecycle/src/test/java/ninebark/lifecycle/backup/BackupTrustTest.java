@@ -2178,6 +2178,20 @@ class BackupTrustTest {
   }
 
   @Test
+  void the_status_shows_a_bug_of_the_writer_at_once() throws Exception {
+    var store = store(2);
+    store.backUp();
+    provider.observer =
+        _ -> {
+          throw new IllegalStateException("a bug");
+        };
+
+    assertThatThrownBy(store::backUp).isInstanceOf(IllegalStateException.class);
+
+    assertThat(store.status()).anyMatch(problem -> problem.contains("a bug"));
+  }
+
+  @Test
   void a_backup_has_no_access_key_of_a_second_site_or_an_origin() throws Exception {
     var store = store(2);
     var policy = DocumentName.of("policy");
