@@ -423,6 +423,7 @@ public final class Identities
     if (!rootKeys.equals(base.rootKeys())) {
       documents.putIfAbsent(RootKeyHistory.ROW, Optional.of(IamResourceFormat.encode(rootKeys)));
     }
+    requireLoadable(base, documents);
     if (!(index.submit(new Command.ChangeIdentities(base.epoch(), documents))
         instanceof Reply.ChangeIdentities.Changed(long epoch))) {
       return false;
@@ -433,6 +434,25 @@ public final class Identities
     var _ = refresh(epoch);
     enforceQuotas(documents.keySet());
     return true;
+  }
+
+  /**
+   * Refuses a change from which no snapshot can be built, such as an imported account with an id
+   * that is taken. Once committed, it would stop every gateway, also after a restart.
+   */
+  private static void requireLoadable(
+      IdentitySnapshot base, Map<String, Optional<String>> documents) {
+    try {
+      var _ =
+          base.with(
+              documents.entrySet().stream()
+                  .map(row -> new Query.IdentityChange(row.getKey(), base.epoch(), row.getValue()))
+                  .toList());
+    } catch (RuntimeException invalid) {
+      // The cause may quote a secret.
+      throw IamException.invalid(
+          "An identity is not valid, or has the id of another account, so nothing was changed.");
+    }
   }
 
   /**
@@ -763,7 +783,9 @@ public final class Identities
     var now = current;
     // Invalid tokens are not kept.
     var opened = now.sessions.get(token, text -> open(text, now.snapshot));
-    if (!opened.session.accessKeyId().equals(accessKeyId)) {
+    // Some commands are reserved for the id of the local key, which a forged session could name.
+    if (!opened.session.accessKeyId().equals(accessKeyId)
+        || configured.find(accessKeyId).isPresent()) {
       throw S3Error.INVALID_TOKEN.exception();
     }
     if (!time.isBefore(opened.expires)) {

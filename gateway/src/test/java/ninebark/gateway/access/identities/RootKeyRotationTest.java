@@ -274,12 +274,23 @@ class RootKeyRotationTest {
     var sessions = new ConsoleSessions(gateway, new SecretBox(keys));
     var real = sessions.cookie(tokenOfRootUser(keys.newest()).orElseThrow());
     var nextYear = now.plus(Duration.ofDays(365));
-    var forged = sessions.cookie(tokenOfRootUser(keys.newest(), nextYear).orElseThrow());
+    var forged = sessions.cookie(tokenOfRootUser(keys.newest(), "ASIA1", nextYear).orElseThrow());
     int _ = gateway.rootKeyRotation().rotate();
     now = now.plus(Duration.ofMinutes(45));
 
     assertThat(sessions.renewed(sessions.open(real, now).orElseThrow(), now)).isPresent();
     assertThat(sessions.renewed(sessions.open(forged, now).orElseThrow(), now)).isEmpty();
+  }
+
+  @Test
+  void a_forged_session_cannot_pass_for_a_configured_key_such_as_that_of_the_command_line()
+      throws IOException {
+    var keys = RootKeys.of(FIRST);
+    var gateway = gateway(keys);
+    var id = TestStore.accounts().owner().keys().keySet().iterator().next();
+
+    assertThatThrownBy(() -> gateway.find(id, tokenOfRootUser(keys.newest(), id, now)))
+        .hasMessageContaining("token");
   }
 
   @Test
@@ -316,13 +327,13 @@ class RootKeyRotationTest {
 
   /** Returns a token that needs no secret but one version of the root key. */
   private Optional<String> tokenOfRootUser(RootKeys.Version version) {
-    return tokenOfRootUser(version, now);
+    return tokenOfRootUser(version, "ASIA1", now);
   }
 
-  private Optional<String> tokenOfRootUser(RootKeys.Version version, Instant issued) {
+  private Optional<String> tokenOfRootUser(RootKeys.Version version, String id, Instant issued) {
     return Optional.of(
         new Session(
-                "ASIA1",
+                id,
                 "secret",
                 TestStore.ROOT.number(),
                 "",
