@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param chainCount the chains that no operator has given up. A missing manifest divides a chain
  *     into two
  * @param matchCount the restore points of these chains that fit the requested moment
+ * @param hasCloserMatch true if a chain that was given up just after the match has a later one
  * @param hasClockGoneBack true if a manifest before a match was written after that moment
  * @param isVouchedFor true if the match was written with the newest key of the key file, or if a
  *     manifest under that key refers to it through digests
@@ -32,6 +33,7 @@ import java.util.Optional;
 record RestoreEvidence(
     int chainCount,
     int matchCount,
+    boolean hasCloserMatch,
     boolean hasClockGoneBack,
     boolean isVouchedFor,
     Optional<Instant> twin,
@@ -76,6 +78,10 @@ record RestoreEvidence(
     if (matchCount == 0) {
       return Optional.of(
           "only a chain that was given up, or that a replaced root key has written, has a restore point for that time");
+    }
+    if (hasCloserMatch) {
+      return Optional.of(
+          "the store has given up a restore point that is closer to that time, either because the provider did not return it for a while, or because a copy of the server wrote it");
     }
     if (matchCount > 1 || hasClockGoneBack) {
       return Optional.of(

@@ -68,8 +68,12 @@ public final class RestorePointSearch {
   /** True if the listing may have skipped the newest manifest. */
   private boolean isEndUncertain;
 
-  /** A restore point that fits. */
-  private record Match(ManifestSummary manifest, boolean isVouchedFor) {}
+  /**
+   * A restore point that fits.
+   *
+   * @param isFork true if its successor has given up other manifests
+   */
+  private record Match(ManifestSummary manifest, boolean isVouchedFor, boolean isFork) {}
 
   /**
    * @param moment empty for the newest restore point
@@ -178,6 +182,7 @@ public final class RestorePointSearch {
     Optional<ManifestSummary> newer = Optional.empty();
     Optional<Instant> lastChange = Optional.empty();
     long unsharedCount;
+    boolean hasNewerAbandoned;
     boolean hasClockGoneBack;
     boolean isVouchedFor;
 
@@ -199,10 +204,11 @@ public final class RestorePointSearch {
           step.stored().keyVersion() == archive.cipher().newestVersion()
               || newer.stream().allMatch(ManifestSummary::hasLineage);
       if (fits(manifest) && matches.size() < MAX_CANDIDATES_PER_CHAIN) {
-        matches.add(new Match(manifest, isVouchedFor));
+        matches.add(new Match(manifest, isVouchedFor, hasNewerAbandoned));
       }
       hasClockGoneBack |= !matches.isEmpty() && !mayBeInTime(manifest);
       newer = Optional.of(manifest);
+      hasNewerAbandoned = !step.manifest().abandoned().isEmpty();
     }
 
     private boolean fits(ManifestSummary manifest) {
@@ -353,10 +359,18 @@ public final class RestorePointSearch {
     boolean hasOlderKey =
         listing.entries().values().stream()
             .anyMatch(entry -> entry.keyVersion() < chains.trustedKeyVersion());
+    boolean hasCloserMatch =
+        matches.size() == 1
+            && matches.getFirst().isFork
+            && matchesOf(all).stream()
+                .filter(Match::isVouchedFor)
+                .anyMatch(
+                    other -> other.manifest.time().isAfter(matches.getFirst().manifest.time()));
     var doubt =
         new RestoreEvidence(
                 live.size(),
                 matches.size(),
+                hasCloserMatch,
                 live.stream().anyMatch(trail -> trail.hasClockGoneBack),
                 matches.stream().allMatch(Match::isVouchedFor),
                 twin,
@@ -371,7 +385,7 @@ public final class RestorePointSearch {
                     .filter(_ -> (hasOlderKey || hasOwnFolder) && !isOwn))
             .doubt();
     if (doubt.isPresent()) {
-      throw ambiguous(doubt.get(), matches.isEmpty() ? all : live);
+      throw ambiguous(doubt.get(), matches.isEmpty() || hasCloserMatch ? all : live);
     }
     return matches.getFirst().manifest;
   }
@@ -456,7 +470,7 @@ public final class RestorePointSearch {
                 boolean isVouchedFor =
                     isOwn || manifest.keyVersion() == archive.cipher().newestVersion();
                 candidates.putIfAbsent(
-                    manifest.id(), candidate(new Match(manifest, isVouchedFor), List.of()));
+                    manifest.id(), candidate(new Match(manifest, isVouchedFor, false), List.of()));
               } else {
                 hasOmittedCandidates = true;
               }
@@ -480,6 +494,12 @@ public final class RestorePointSearch {
       Archive archive, Manifest manifest, List<String> notes, List<String> problems) {
     otherFolder(archive, manifest.folder())
         .ifPresent(folder -> notes.add("This restore point was written to " + folder + "."));
+    // A wrong clock or a forged manifest moves names ahead, so that an old state would look recent.
+    if (manifest.time().isAfter(manifest.clock().plusSeconds(60))) {
+      notes.add(
+          "This restore point was written at %s on the store's clock, which is earlier than its name says."
+              .formatted(manifest.clock()));
+    }
     if (!manifest.isComplete()) {
       problems.add(
           "at "

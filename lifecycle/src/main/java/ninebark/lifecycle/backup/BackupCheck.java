@@ -331,6 +331,12 @@ final class BackupCheck {
             transcript.problem(
                 "%s: was written, but the provider does not return it (%s)"
                     .formatted(ArchiveFormat.name(time), time)));
+    var earlierLoss = state.earlierLoss(plan).filter(now.minus(plan.keep())::isBefore);
+    earlierLoss.ifPresent(
+        time ->
+            transcript.problem(
+                "%s: the provider has lost the newest manifest more than once, so restore points up to %s may be missing. This is reported until they expire"
+                    .formatted(ArchiveFormat.name(time), time)));
     if (head.isEmpty()) {
       if (withheld.isEmpty()) {
         throw new IOException("the backup has no manifest yet");
@@ -407,7 +413,7 @@ final class BackupCheck {
     if (readsAll || !archive.isTier()) {
       kept.checkDigests(this::reportDamaged);
     }
-    checkCatalog(head.get(), packs, readsAll);
+    checkCatalog(head.get(), kept.packs(), packs, readsAll);
     restoreSample();
     boolean isKeySaved = state.isRootKeySaved(isRootKeySavedHere);
     if (!isKeySaved) {
@@ -431,6 +437,7 @@ final class BackupCheck {
             && !hasRival
             && kept.isIntact()
             && withheld.isEmpty()
+            && earlierLoss.isEmpty()
             && isKeySaved
             && state.keep().stream().allMatch(keep -> keep.time().equals(plan.keep()));
     save(packs, mayPrune ? kept.oldest() : prunedBefore, locks);
@@ -608,7 +615,8 @@ final class BackupCheck {
     return ChronoUnit.DAYS.between(Instant.EPOCH, time);
   }
 
-  private void checkCatalog(Manifest head, PackSizes listed, boolean readsAll) throws IOException {
+  private void checkCatalog(Manifest head, PackSizes kept, PackSizes listed, boolean readsAll)
+      throws IOException {
     try {
       var settings = archive.settings(head);
       var catalog = new Catalog(archive, head.runs(), transcript::problem);
@@ -621,7 +629,7 @@ final class BackupCheck {
         catalog.select(each.bucket().id(), "");
         for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
           if (archive.isTier()) {
-            checkMembers(entry.get().item(), readsAll);
+            checkMembers(entry.get().item(), kept, readsAll);
           }
           checkItem(name + entry.get().key().key(), entry.get().item(), listed);
         }
@@ -640,16 +648,21 @@ final class BackupCheck {
    * its trailer.
    */
   private boolean needsDigests(StripeId pack, boolean readsAll) {
-    return (readsAll || needsReading(pack))
-        && !damaged.contains(pack)
-        && archive.hasReplacedKey(pack);
+    return isDue(pack, readsAll) && archive.hasReplacedKey(pack);
   }
 
-  /** Compares members with their digests. A tier has packs that no manifest names as new. */
-  private void checkMembers(Item item, boolean readsAll) throws IOException {
+  private boolean isDue(StripeId pack, boolean readsAll) {
+    return (readsAll || needsReading(pack)) && !damaged.contains(pack);
+  }
+
+  /**
+   * Compares members with their digests. A tier can have packs that no kept manifest names as new,
+   * because the index still points into the packs of a manifest that the provider has lost.
+   */
+  private void checkMembers(Item item, PackSizes kept, boolean readsAll) throws IOException {
     for (var member : item.members()) {
       var pack = member.range().pack();
-      if (needsDigests(pack, readsAll)) {
+      if (isDue(pack, readsAll) && (archive.hasReplacedKey(pack) || !kept.contains(pack))) {
         try {
           var _ = archive.read(member.range());
         } catch (DamagedObjectException lost) {

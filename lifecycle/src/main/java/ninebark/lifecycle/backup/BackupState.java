@@ -49,6 +49,7 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   private static final Row<String> UNREADABLE_LOCKS =
       Row.of("backup/unreadable-locks", String.class);
   private static final Row<String> KEY_VERSION = Row.of("backup/key-version", String.class);
+  private static final Row<String> EARLIER_LOSS = Row.of("backup/earlier-loss", String.class);
   private static final Row<String> ADOPTED = Row.of("backup/adopted", String.class);
   private static final Row<String> UNPROTECTED = Row.of("backup/unprotected", String.class);
   private static final Row<Damage> DAMAGE = Row.of("backup/damage", Damage.class);
@@ -360,6 +361,18 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
     if (!keyVersion(plan).equals(Optional.of(version))) {
       write(ofFolder(KEY_VERSION, plan), Integer.toString(version));
     }
+  }
+
+  /**
+   * Returns the manifest that was {@linkplain Written#withheld withheld} before the last one. It
+   * also stands for all earlier losses, so it counts until it expires, even if it returns.
+   */
+  Optional<Instant> earlierLoss(BackupPlan plan) throws IOException {
+    return read(ofFolder(EARLIER_LOSS, plan)).map(Instant::parse);
+  }
+
+  void setEarlierLoss(BackupPlan plan, Instant manifest) throws IOException {
+    write(ofFolder(EARLIER_LOSS, plan), manifest.toString());
   }
 
   /**

@@ -167,13 +167,17 @@ final class BackupWriter {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
         state.endTakeOver();
       }
+      var withheld = lost.filter(_ -> !isBehind);
+      if (withheld.isPresent() && before.withheld().isPresent()) {
+        state.setEarlierLoss(plan, before.withheld().get());
+      }
       state.save(
           new BackupState.Written(
               before.url(),
               Optional.of(manifest.time()),
               manifest.hasAllChanges() ? Optional.of(now) : before.completeUntil(),
               manifest.unreadableCount(),
-              lost.filter(_ -> !isBehind).or(before::withheld),
+              withheld.or(before::withheld),
               Optional.empty()));
       return manifests().hasMore();
     }

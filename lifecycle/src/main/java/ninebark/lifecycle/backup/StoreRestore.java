@@ -185,7 +185,7 @@ final class StoreRestore {
       return;
     }
     boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
-    if (isOwn && isTakeOverByIntactIndex()) {
+    if (isTakeOverByIntactIndex() && (isOwn || isUnconfirmedUpload(manifest))) {
       takeOverOwnTier(manifest, leftovers, !hasFallenBack);
       return;
     }
@@ -200,8 +200,13 @@ final class StoreRestore {
     adoptRootKey();
     var earlier = hold.state();
     var recreated = request.mergesSources() ? recreatedBuckets(buckets) : Set.<BucketId>of();
+    boolean isOfRecoveredIndex =
+        own.isPresent()
+            && !hasFallenBack
+            && request.mergesSources()
+            && earlier.covers(RestoreHold.Scope.DISKS);
     // Only the epochs and ids of one store can be compared.
-    boolean isSameStore = !recreated.isEmpty() || backup.isPresent();
+    boolean isSameStore = !recreated.isEmpty() || backup.isPresent() || isOfRecoveredIndex;
     // The provider's key can put an earlier state of a tier back, because a tier has no locks.
     boolean predatesBackup =
         backup.filter(other -> manifest.finished().isBefore(other.time())).isPresent();
@@ -346,6 +351,20 @@ final class StoreRestore {
       updateOwnBackup(manifest, !isOwn && earlier.covers(RestoreHold.Scope.DISKS) && hasSucceeded);
     }
     finishHold(settings, hasSucceeded);
+  }
+
+  /**
+   * Returns true if this store has sent the manifest, although its index has recorded an older
+   * head. The index keeps only its last uploads, so their times count too unless the store is
+   * behind another writer.
+   */
+  private boolean isUnconfirmedUpload(Manifest manifest) throws IOException {
+    var sent =
+        new BackupState(target.index(), target.cipher(), request.tier())
+            .sent(BackupPlan.at(request.from()));
+    return sent.has(manifest.link())
+        || (sent.role() == BackupState.Role.WRITER
+            && sent.manifests().stream().anyMatch(link -> link.time().isAfter(manifest.time())));
   }
 
   /** Returns true if the index was not lost, and the operator has not asked for older data. */

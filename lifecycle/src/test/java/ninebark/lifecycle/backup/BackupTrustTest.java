@@ -2191,6 +2191,59 @@ class BackupTrustTest {
     assertThat(store.status()).anyMatch(problem -> problem.contains("a bug"));
   }
 
+  /** Hides the newest manifest during one round, so that the store goes on from its predecessor. */
+  private void hideForOneRound(SmallStore store, Instant head) throws IOException {
+    var before = Map.copyOf(provider.objects);
+    namesOf(head).forEach(provider.objects::remove);
+    store.backUp();
+    provider.objects.putAll(before);
+  }
+
+  @Test
+  void a_manifest_that_returns_does_not_end_the_warning_about_an_earlier_loss() throws Exception {
+    var store = store(2);
+    store.backUp();
+    store.put("ledger", "second");
+    var lost = store.backUp();
+    namesOf(lost).forEach(provider.objects::remove);
+
+    hideForOneRound(store, store.backUp());
+
+    assertProblem(store.check(), ArchiveFormat.name(lost));
+    store.now = store.now.plus(SmallStore.KEEP);
+    store.backUp();
+    assertClean(store.check());
+  }
+
+  @Test
+  void a_restore_asks_if_the_store_has_given_up_a_restore_point_that_fits_the_time_better()
+      throws Exception {
+    var store = store(2);
+    var first = store.backUp();
+    store.put("ledger", "second");
+    var wanted = store.backUp();
+
+    hideForOneRound(store, wanted);
+
+    assertThat(offered(store.successor().restoreAt(wanted.plusSeconds(30))))
+        .containsExactlyInAnyOrder(first, wanted);
+    assertClean(store.successor().restoreAt(first.plusSeconds(30)));
+    assertRestored(store);
+  }
+
+  @Test
+  void a_restore_prints_the_clock_if_the_name_of_its_restore_point_is_ahead() throws Exception {
+    var store = store(2);
+    store.now = SmallStore.START.plus(Duration.ofMinutes(10));
+    store.backUp();
+    store.now = SmallStore.START;
+    store.put("ledger", "second");
+    store.backUp();
+
+    assertThat(store.successor().restore().lines())
+        .anyMatch(line -> line.contains("was written at 2027-01-01T00:01"));
+  }
+
   @Test
   void a_backup_has_no_access_key_of_a_second_site_or_an_origin() throws Exception {
     var store = store(2);

@@ -1,6 +1,7 @@
 package ninebark.lifecycle.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -293,6 +294,53 @@ class RepeatedRestoreTest {
     assertThat(later.identities.export()).isEmpty();
     assertThat(later.contents()).containsOnlyKeys("kept");
     assertThat(later.index.findBucket("gone")).isEmpty();
+  }
+
+  @Test
+  void nor_does_it_if_the_upload_of_the_newest_catalog_was_never_confirmed() throws Exception {
+    var tier = new MemoryProvider();
+    lost.put("deleted", "old", "COLD");
+    var _ = lost.writeTier(tier);
+    var confirmed = Set.copyOf(tier.objects.keySet());
+    tier.observer =
+        request -> {
+          if (request.contains(ArchiveFormat.MANIFESTS)
+              && !confirmed.contains(request.replace("read ", ""))) {
+            throw new IOException("hidden");
+          }
+        };
+    lost.put("kept", "new", "COLD");
+    assertThatThrownBy(() -> lost.writeTier(tier)).hasMessageContaining("hidden");
+    tier.observer = _ -> {};
+    lost.delete("deleted");
+
+    assertThat(problems(lost.recoverFromTiers(Map.of("COLD", tier)))).isEmpty();
+
+    assertThat(lost.contents()).containsOnlyKeys("kept");
+  }
+
+  @Test
+  void a_recovered_index_gets_nothing_from_an_older_backup_with_which_it_shares_no_bucket()
+      throws Exception {
+    var _ = lost.identities.add(Map.of("user revoked", "secret"));
+    changeIdentities(lost);
+    lost.backUp();
+    var recovered = lost.copy(provider);
+    changeIdentities(recovered);
+    var bucket = recovered.bucket();
+    recovered.delete("deleted");
+    recovered.delete("kept");
+    recovered.index.submit(new Command.DeleteBucket(bucket));
+    var hold = new RestoreHold(recovered.index);
+    hold.place(RestoreHold.Scope.DISKS);
+    hold.setLastBucket(bucket.value());
+    hold.setIdentityEpoch(
+        recovered.index.query(new Query.ReadAccessState(Optional.empty())).identityEpoch());
+
+    assertThat(problems(recovered.recover(List.of()))).isEmpty();
+
+    assertThat(recovered.identities.export()).isEmpty();
+    assertThat(recovered.index.findBucket(SmallStore.BUCKET)).isEmpty();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import ninebark.erasure.Scheme;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.MemoryIdentities;
@@ -34,6 +36,7 @@ import ninebark.metadata.pack.TierRecall;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.fixture.MemoryStripes;
 import org.junit.jupiter.api.Tag;
@@ -57,6 +60,7 @@ class ServerCopyTest {
 
   /** A store in memory, whose tier works only when a test calls it. */
   private final class Server {
+    final MemoryStripes stripes = new MemoryStripes(1 << 20);
     final MemoryRows rows;
     final MemoryIndex index;
     final RootKeys keys;
@@ -74,7 +78,6 @@ class ServerCopyTest {
       tiers = new Tiers(index, cipher, (_, _, _) -> provider, () -> now, new SimpleMeterRegistry());
       tiers.refresh();
       commands = new TierCommands(tiers, STORE, "local");
-      var stripes = new MemoryStripes(1 << 20);
       setup =
           new TierWorker.Setup(
               new ArchiveSource(STORE, index, stripes, new MemoryIdentities(OWNER)),
@@ -158,6 +161,43 @@ class ServerCopyTest {
     // Otherwise a server that restarts often would never prune.
     assertThat(copy.run(KEEP.multipliedBy(2)).problemCount()).isZero();
     assertThat(packs()).doesNotContainAnyElementsOf(needed);
+  }
+
+  @Test
+  void a_complete_check_reads_the_packs_of_a_manifest_that_the_provider_has_lost()
+      throws Exception {
+    var real = realStore(2);
+    var earlier = Set.copyOf(provider.objects.keySet());
+    // The sample of a check reads only the last of these two stripes.
+    int length = 2 << 20;
+    try (var out = real.stripes.write(new StripeOwner(1, "large", 1, 0), Scheme.rs(2, 1))) {
+      out.write(ByteBuffer.allocate(length));
+      var content = new Content.Striped(out.finish());
+      var object =
+          new NewObject(
+              new ETag("0".repeat(32)), length, TIER, OWNER, List.of(), List.of(), content);
+      real.index.submit(
+          new Command.PutObject(real.bucket(), new ObjectKey("large"), object, Precondition.NONE));
+    }
+    var folder = real.folder();
+    now = now.plusSeconds(60);
+    boolean _ = folder.upload(new Semaphore(1));
+    provider
+        .objects
+        .keySet()
+        .removeIf(name -> name.startsWith(ArchiveFormat.MANIFESTS) && !earlier.contains(name));
+    now = now.plusSeconds(60);
+    boolean _ = folder.upload(new Semaphore(1));
+    var large =
+        packs().stream().filter(name -> provider.objects.get(name).length > length).toList();
+    assertThat(large).hasSize(1);
+    provider.objects.get(large.getFirst())[100] ^= 1;
+
+    var transcript = new Transcript();
+    folder.check(true, transcript);
+
+    assertThat(transcript.page(0).lines())
+        .anyMatch(line -> line.contains(large.getFirst() + ": was changed"));
   }
 
   @Test
