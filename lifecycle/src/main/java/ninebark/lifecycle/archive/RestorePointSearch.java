@@ -41,6 +41,9 @@ public final class RestorePointSearch {
   private final Optional<Manifest.Link> own;
   private final Map<Chains.Chain, Trail> trails = new LinkedHashMap<>();
 
+  /** The trail with the latest match for which the newest key vouches. It is never dropped. */
+  private Optional<Trail> closest = Optional.empty();
+
   /** Damaged manifests up to the moment that could be the tips of chains. */
   private final NavigableMap<Instant, String> damage = new TreeMap<>();
 
@@ -305,12 +308,19 @@ public final class RestorePointSearch {
 
   private void follow(Chains.Step step, List<Chains.Chain> followed) {
     step.chains().forEach(chain -> trails.computeIfAbsent(chain, Trail::new).see(step));
+    if (closest.isEmpty()) {
+      closest =
+          trails.values().stream()
+              .filter(trail -> trail.matches.stream().anyMatch(Match::isVouchedFor))
+              .findFirst();
+    }
     // Failed uploads and intruders leave short chains, of which there may be any number.
     // Those without a match are dropped first.
     var inOrder = new ArrayList<>(List.copyOf(trails.values()).reversed());
     inOrder.sort(Comparator.comparing(trail -> !trail.matches.isEmpty()));
     for (var trail : inOrder) {
       if (!followed.contains(trail.chain)
+          && !closest.equals(Optional.of(trail))
           && (trail.chain.isAbandoned() || trails.size() > MAX_TRAILS)) {
         trails.remove(trail.chain);
         hasOmittedCandidates |= !trail.chain.isAbandoned();

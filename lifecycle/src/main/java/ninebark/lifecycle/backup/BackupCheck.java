@@ -325,7 +325,7 @@ final class BackupCheck {
                         .filter(
                             time ->
                                 time.isAfter(now.minus(plan.keep()))
-                                    && !manifests.entries().containsKey(time)));
+                                    && !hasReturned(time, manifests)));
     withheld.ifPresent(
         time ->
             transcript.problem(
@@ -464,6 +464,12 @@ final class BackupCheck {
       expired.addAll(manifests.foreign().headMap(kept.oldest()).keySet());
       prune(expired, packs);
     }
+  }
+
+  /** A replaced root key can make a name for any time, so only the newest key shows a return. */
+  private boolean hasReturned(Instant manifest, ManifestListing listing) {
+    var entry = listing.entries().get(manifest);
+    return entry != null && entry.keyVersion() == archive.cipher().newestVersion();
   }
 
   /**

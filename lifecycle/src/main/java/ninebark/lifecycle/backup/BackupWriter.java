@@ -113,6 +113,9 @@ final class BackupWriter {
     private final OwnChain chain;
     private final List<Instant> abandoned = new ArrayList<>();
 
+    /** True if the provider returns the head, but release 0.1.0 has recorded no digest of it. */
+    private boolean isHeadUnverifiable;
+
     Round(BackupPlan plan, BackupState.Written before, Instant now) {
       this.plan = plan;
       this.before = before;
@@ -167,7 +170,7 @@ final class BackupWriter {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
         state.endTakeOver();
       }
-      var withheld = lost.filter(_ -> !isBehind);
+      var withheld = lost.filter(_ -> !isBehind && !isHeadUnverifiable);
       if (withheld.isPresent() && before.withheld().isPresent()) {
         state.setEarlierLoss(plan, before.withheld().get());
       }
@@ -301,8 +304,10 @@ final class BackupWriter {
      * It would replace the real history, and its packs would have no locks.
      */
     private Optional<StoredManifest> replace(Instant lost) throws IOException {
+      var link = state.sent(plan).linkTo(lost);
+      isHeadUnverifiable = link.digest().isEmpty() && archive.manifests().find(link).isPresent();
       var reason =
-          archive.manifests().find(state.sent(plan).linkTo(lost)).isPresent()
+          isHeadUnverifiable
               ? "may be forged, because release 0.1.0 wrote it with a root key that was replaced since"
               : "was written, but the provider does not return it";
       state.reportDamage(plan, ArchiveFormat.name(lost) + ": " + reason, Optional.empty());

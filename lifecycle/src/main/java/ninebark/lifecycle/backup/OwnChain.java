@@ -178,7 +178,12 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
   void record(Manifest next, List<Instant> abandoned) throws IOException {
     var sent = state.sent(plan);
     var links = new ArrayList<>(last(sent.manifests()));
-    // The predecessor stays, however many uploads fail.
+    // The recorded head and the predecessor stay, however many uploads fail.
+    state
+        .head(plan)
+        .filter(sent.manifests()::contains)
+        .filter(link -> !links.contains(link))
+        .ifPresent(links::add);
     next.previousLink()
         .map(link -> link.digest().isEmpty() ? sent.linkTo(link.time()) : link)
         .filter(link -> !links.contains(link))

@@ -185,7 +185,10 @@ final class StoreRestore {
       return;
     }
     boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
-    if (isTakeOverByIntactIndex() && (isOwn || isUnconfirmedUpload(manifest))) {
+    var sent = sent();
+    boolean isLiveTier =
+        (own.isPresent() || !sent.manifests().isEmpty()) && isTakeOverByIntactIndex();
+    if (isLiveTier && (isOwn || sent.has(manifest.link()))) {
       takeOverOwnTier(manifest, leftovers, !hasFallenBack);
       return;
     }
@@ -201,10 +204,7 @@ final class StoreRestore {
     var earlier = hold.state();
     var recreated = request.mergesSources() ? recreatedBuckets(buckets) : Set.<BucketId>of();
     boolean isOfRecoveredIndex =
-        own.isPresent()
-            && !hasFallenBack
-            && request.mergesSources()
-            && earlier.covers(RestoreHold.Scope.DISKS);
+        own.isPresent() && request.mergesSources() && earlier.covers(RestoreHold.Scope.DISKS);
     // Only the epochs and ids of one store can be compared.
     boolean isSameStore = !recreated.isEmpty() || backup.isPresent() || isOfRecoveredIndex;
     // The provider's key can put an earlier state of a tier back, because a tier has no locks.
@@ -222,8 +222,13 @@ final class StoreRestore {
         reportLeftoverIdentities(identities);
       }
       // The epoch of the backup is unknown if its settings are lost.
-      boolean mayBeRevoked = predatesBackup && earlier.identityEpoch() <= 0;
-      if (records.isIntact()
+      boolean mayBeRevoked =
+          (predatesBackup && earlier.identityEpoch() <= 0)
+              // The archive may have been set back to the catalog of an earlier store.
+              || (isOfRecoveredIndex && hasFallenBack && recreated.isEmpty());
+      if (isLiveTier) {
+        reportMissingIdentities(identities);
+      } else if (records.isIntact()
           && !mayBeRevoked
           && (!isSameStore || settings.identityEpoch() > earlier.identityEpoch())) {
         // Whatever fails now, a later source must be at least as new to supply identities.
@@ -310,6 +315,11 @@ final class StoreRestore {
             leftovers.mark(here);
           }
           long addedCount = versions.restoreInto(prepared.get(), order);
+          if (addedCount > 0 && isLiveTier && !isChosen) {
+            transcript.problem(
+                "bucket %s: the tier has added %s. That is right if this server was set back to an earlier state. Otherwise your clients had deleted them, so look at the bucket, and then repeat the command"
+                    .formatted(saved.bucket().name(), Amounts.count(addedCount, "version")));
+          }
           // A tier that looks newer may have been written while the clock was ahead.
           if (addedCount > 0 && backup.isPresent() && order.isOfUnknownAge()) {
             leftovers.mark(here);
@@ -353,18 +363,10 @@ final class StoreRestore {
     finishHold(settings, hasSucceeded);
   }
 
-  /**
-   * Returns true if this store has sent the manifest, although its index has recorded an older
-   * head. The index keeps only its last uploads, so their times count too unless the store is
-   * behind another writer.
-   */
-  private boolean isUnconfirmedUpload(Manifest manifest) throws IOException {
-    var sent =
-        new BackupState(target.index(), target.cipher(), request.tier())
-            .sent(BackupPlan.at(request.from()));
-    return sent.has(manifest.link())
-        || (sent.role() == BackupState.Role.WRITER
-            && sent.manifests().stream().anyMatch(link -> link.time().isAfter(manifest.time())));
+  /** Returns this store's last uploads to the archive, including the unconfirmed ones. */
+  private BackupState.Sent sent() throws IOException {
+    return new BackupState(target.index(), target.cipher(), request.tier())
+        .sent(BackupPlan.at(request.from()));
   }
 
   /** Returns true if the index was not lost, and the operator has not asked for older data. */
@@ -412,6 +414,21 @@ final class StoreRestore {
         request.tier(),
         (isMixed ? SEVERAL : manifest.digest()) + (wasChosen || isChosen ? CHOSEN : ""));
     return isMixed;
+  }
+
+  /**
+   * Names the identities of a catalog that an intact index does not know. That index may be from an
+   * old copy of the server, but the catalog may also be an upload that an intruder has held back.
+   */
+  private void reportMissingIdentities(Map<String, String> saved) throws IOException {
+    var here = target.identities().export();
+    for (var name : new TreeSet<>(saved.keySet())) {
+      if (!here.containsKey(name)) {
+        transcript.problem(
+            "%1$s: is only in the tier, and is not restored. If you have deleted it: ninebark tier resume %2$s. If you need it: ninebark restore --from %3$s --tier %2$s"
+                .formatted(name, request.tier().orElseThrow(), request.from()));
+      }
+    }
   }
 
   private void reportLeftoverIdentities(Map<String, String> saved) throws IOException {

@@ -2232,6 +2232,32 @@ class BackupTrustTest {
   }
 
   @Test
+  void a_second_chain_that_was_given_up_does_not_suppress_that_question() throws Exception {
+    var store = store(2);
+    store.backUp();
+    store.put("ledger", "second");
+    hideForOneRound(store, store.backUp());
+    store.put("ledger", "third");
+    var wanted = store.backUp();
+    hideForOneRound(store, wanted);
+
+    assertThat(offered(store.successor().restoreAt(wanted.plusSeconds(30)))).contains(wanted);
+  }
+
+  @Test
+  void a_forgery_with_the_time_of_a_lost_manifest_does_not_count_as_its_return() throws Exception {
+    var store = store(2);
+    var forger = store.copy(provider);
+    store.keys.add(SECOND_KEY);
+    var lost = store.backUp();
+    provider.objects.clear();
+    ForgedManifests.plantWithoutSettings(provider, forger.cipher, lost);
+    store.backUp();
+
+    assertProblem(store.check(), "does not return it");
+  }
+
+  @Test
   void a_restore_prints_the_clock_if_the_name_of_its_restore_point_is_ahead() throws Exception {
     var store = store(2);
     store.now = SmallStore.START.plus(Duration.ofMinutes(10));

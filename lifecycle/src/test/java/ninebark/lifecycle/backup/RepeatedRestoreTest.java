@@ -319,12 +319,34 @@ class RepeatedRestoreTest {
     assertThat(lost.contents()).containsOnlyKeys("kept");
   }
 
+  /** The catalog may be newer than the index, or an old upload that an intruder has held back. */
   @Test
-  void a_recovered_index_gets_nothing_from_an_older_backup_with_which_it_shares_no_bucket()
+  void an_intact_index_takes_no_user_and_no_object_silently_from_a_catalog_that_it_does_not_know()
       throws Exception {
+    var tier = new MemoryProvider();
+    lost.put("deleted", "old", "COLD");
+    var _ = lost.identities.add(Map.of("user revoked", "secret"));
+    var _ = lost.writeTier(tier);
+    var store = lost.copy(provider);
+    lost.put("other", "new", "COLD");
+    var _ = lost.writeTier(tier);
+    store.delete("deleted");
+
+    assertThat(String.join("\n", problems(store.recoverFromTiers(Map.of("COLD", tier)))))
+        .contains("user revoked: is only in the tier", "the tier has added 2 versions");
+    assertThat(store.identities.export()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_recovered_index_gets_nothing_from_an_older_backup_with_which_it_shares_no_bucket(
+      boolean fallsBack) throws Exception {
     var _ = lost.identities.add(Map.of("user revoked", "secret"));
     changeIdentities(lost);
     lost.backUp();
+    if (fallsBack) {
+      damage(ArchiveFormat.name(deleteAndBackUp()));
+    }
     var recovered = lost.copy(provider);
     changeIdentities(recovered);
     var bucket = recovered.bucket();
@@ -337,7 +359,7 @@ class RepeatedRestoreTest {
     hold.setIdentityEpoch(
         recovered.index.query(new Query.ReadAccessState(Optional.empty())).identityEpoch());
 
-    assertThat(problems(recovered.recover(List.of()))).isEmpty();
+    assertThat(recovered.recover(List.of()).problemCount() > 0).isEqualTo(fallsBack);
 
     assertThat(recovered.identities.export()).isEmpty();
     assertThat(recovered.index.findBucket(SmallStore.BUCKET)).isEmpty();
