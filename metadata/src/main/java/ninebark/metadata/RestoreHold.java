@@ -32,6 +32,7 @@ public record RestoreHold(Index index) {
   private static final String TIERS = "tier/";
   private static final String RECEIVED = "received/";
   private static final String BACKUP_MISSING = "recovery/backup-missing";
+  private static final String RESUMED = "recovery/resumed";
   private static final String YES = "yes";
   private static final int BUCKETS_PAGE = 1_000;
 
@@ -182,6 +183,9 @@ public record RestoreHold(Index index) {
    * are found is deleted last.
    */
   public void release() throws IOException {
+    if (state().covers(Scope.STORE)) {
+      save(RESUMED, YES);
+    }
     for (var bucket : buckets()) {
       var _ = index.submit(new Command.DeleteDocument(bucket.id(), DocumentName.HELD));
     }
@@ -189,6 +193,14 @@ public record RestoreHold(Index index) {
     for (var row : index.query(new Query.ListReports(ROWS)).reversed()) {
       save(row.name(), "");
     }
+  }
+
+  /**
+   * Returns true if the operator has ever ended a hold of the whole store. Since then, the store
+   * has a history of its own, which the archives of the lost store do not know.
+   */
+  public boolean wasResumed() throws IOException {
+    return !index.query(new Query.ListReports(RESUMED)).isEmpty();
   }
 
   /**

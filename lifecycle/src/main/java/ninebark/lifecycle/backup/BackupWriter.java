@@ -170,7 +170,10 @@ final class BackupWriter {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
         state.endTakeOver();
       }
-      var withheld = lost.filter(_ -> !isBehind && !isHeadUnverifiable);
+      // A writer that was ahead may have pruned this store's head, which is no loss.
+      var withheld =
+          lost.filter(
+              time -> !isHeadUnverifiable && manifest.previous().filter(time::isBefore).isEmpty());
       if (withheld.isPresent() && before.withheld().isPresent()) {
         state.setEarlierLoss(plan, before.withheld().get());
       }

@@ -187,7 +187,8 @@ final class StoreRestore {
     boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
     var sent = sent();
     boolean isLiveTier =
-        (own.isPresent() || !sent.manifests().isEmpty()) && isTakeOverByIntactIndex();
+        (own.isPresent() || !sent.manifests().isEmpty() || hold.wasResumed())
+            && isTakeOverByIntactIndex();
     if (isLiveTier && (isOwn || sent.has(manifest.link()))) {
       takeOverOwnTier(manifest, leftovers, !hasFallenBack);
       return;

@@ -65,7 +65,7 @@ public record TierStatus(
           "is paused until the recovery of this store is finished; see 'ninebark recover preview'");
     } else if (tier.stage() == Tier.Stage.ACTIVE && tier.isPaused()) {
       problems.add(
-          "is paused, because it may have versions that this store lacks. To add them, run 'ninebark recover store --tier %2$s=%1$s', and then 'ninebark recover resume'"
+          "is paused, because it may have versions that this store lacks. To add them, run 'ninebark recover store --tier %2$s=%1$s', and then 'ninebark recover resume'. To discard them, for example after a recovery with --at, run 'ninebark tier resume %2$s'"
               .formatted(tier.access(), tier.name()));
     }
     if (!isRootKeySaved) {

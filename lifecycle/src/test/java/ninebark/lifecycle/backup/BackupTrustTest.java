@@ -34,6 +34,7 @@ import ninebark.metadata.DocumentName;
 import ninebark.metadata.HeldBucket;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.Versioning;
+import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.provider.DamagedObjectException;
@@ -2253,6 +2254,21 @@ class BackupTrustTest {
     provider.objects.clear();
     ForgedManifests.plantWithoutSettings(provider, forger.cipher, lost);
     store.backUp();
+
+    assertProblem(store.check(), "does not return it");
+  }
+
+  @Test
+  void a_take_over_of_an_emptied_folder_does_not_end_the_warning_about_the_loss() throws Exception {
+    var store = store(2);
+    var planted =
+        ForgedManifests.nameOf(new DataCipher(SECOND_KEY.key()), store.backUp().plusSeconds(1));
+    provider.objects.clear();
+    provider.objects.put(planted, new byte[1]);
+    assertThatThrownBy(store::backUp).isInstanceOf(SecondWriterException.class);
+    provider.objects.clear();
+
+    store.takeOver();
 
     assertProblem(store.check(), "does not return it");
   }

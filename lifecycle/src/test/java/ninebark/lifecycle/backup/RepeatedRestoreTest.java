@@ -319,6 +319,22 @@ class RepeatedRestoreTest {
     assertThat(lost.contents()).containsOnlyKeys("kept");
   }
 
+  @Test
+  void a_resumed_store_takes_no_user_from_a_tier_to_which_it_has_not_written_yet()
+      throws Exception {
+    var store = lost.successor();
+    assertThat(problems(store.recover(List.of()))).isEmpty();
+    new RestoreHold(store.index).release();
+    var _ = lost.identities.add(Map.of("user intruder", "secret"));
+    var tiers = Map.of("COLD", writeNewerTier());
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(problems(store.recoverFromTiers(tiers)))
+          .anyMatch(line -> line.contains("user intruder: is only in the tier"));
+    }
+    assertThat(store.identities.export()).isEmpty();
+  }
+
   /** The catalog may be newer than the index, or an old upload that an intruder has held back. */
   @Test
   void an_intact_index_takes_no_user_and_no_object_silently_from_a_catalog_that_it_does_not_know()
