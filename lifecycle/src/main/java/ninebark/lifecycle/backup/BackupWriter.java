@@ -130,6 +130,7 @@ final class BackupWriter {
       }
       var head = chain.findHead(before.head(), now);
       var lost = before.head().filter(_ -> head.isEmpty());
+      var missing = head.isEmpty() ? lost : missingBefore(head.get());
       var headTime = head.map(StoredManifest::time).or(before::head);
       var others = chain.after(headTime, head.map(StoredManifest::keyVersion).orElse(0));
       // A copy from before a rotation of the root key cannot read its successors.
@@ -138,8 +139,18 @@ final class BackupWriter {
               || !others.successors().isEmpty()
               || (lost.isPresent() && others.hasForeignNames());
       abandoned.addAll(chain.unconfirmed(headTime));
+      boolean hasCaughtUp = false;
       if (takesOver) {
-        open(adopt(takeOver(head, isBehind), head), head);
+        // A notice without a predecessor has the settings of the other writer, who may be a forger.
+        var base =
+            takeOver(
+                head.filter(own -> missing.isEmpty() || own.manifest().previous().isPresent()),
+                isBehind);
+        // A writer that was ahead may have pruned this store's head, which is no loss.
+        hasCaughtUp =
+            !base.equals(head)
+                && base.flatMap(tip -> missing.filter(tip.time()::isAfter)).isPresent();
+        open(adopt(base, head), head);
       } else if (isLastUploadOfOlderRelease(head, others)) {
         open(Optional.of(others.successors().getFirst()), head);
       } else if (isBehind) {
@@ -170,10 +181,7 @@ final class BackupWriter {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
         state.endTakeOver();
       }
-      // A writer that was ahead may have pruned this store's head, which is no loss.
-      var withheld =
-          lost.filter(
-              time -> !isHeadUnverifiable && manifest.previous().filter(time::isBefore).isEmpty());
+      var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
       if (withheld.isPresent() && before.withheld().isPresent()) {
         state.setEarlierLoss(plan, before.withheld().get());
       }
@@ -186,6 +194,18 @@ final class BackupWriter {
               withheld.or(before::withheld),
               Optional.empty()));
       return manifests().hasMore();
+    }
+
+    /**
+     * Returns the recorded head if the provider has only a later upload of this store. That is a
+     * notice, or the manifest of a round that ended before it could record the loss.
+     */
+    private Optional<Instant> missingBefore(StoredManifest found) throws IOException {
+      var recorded = before.head().filter(found.time()::isAfter);
+      return recorded.isPresent()
+              && archive.manifests().find(state.sent(plan).linkTo(recorded.get())).isEmpty()
+          ? recorded
+          : Optional.empty();
     }
 
     void leaveIfBehind() throws IOException {

@@ -185,11 +185,8 @@ final class StoreRestore {
       return;
     }
     boolean isOwn = own.filter(head -> !head.time().isBefore(manifest.time())).isPresent();
-    var sent = sent();
-    boolean isLiveTier =
-        (own.isPresent() || !sent.manifests().isEmpty() || hold.wasResumed())
-            && isTakeOverByIntactIndex();
-    if (isLiveTier && (isOwn || sent.has(manifest.link()))) {
+    boolean isLiveTier = isTakeOverByLiveStore();
+    if (isLiveTier && (isOwn || sent().has(manifest.link()))) {
       takeOverOwnTier(manifest, leftovers, !hasFallenBack);
       return;
     }
@@ -296,6 +293,11 @@ final class StoreRestore {
                 .formatted(saved.bucket().name(), request.from(), request.tier().orElseThrow()));
         continue;
       }
+      var bucketName = saved.bucket().name();
+      if (isLiveTier && target.index().findBucket(bucketName.value()).isEmpty()) {
+        reportOnlyInTier("bucket " + bucketName, " s3://" + bucketName);
+        continue;
+      }
       var prepared = bucket.prepare(request.overwrites());
       if (prepared.isPresent()) {
         long problemCount = transcript.problemCount();
@@ -370,12 +372,16 @@ final class StoreRestore {
         .sent(BackupPlan.at(request.from()));
   }
 
-  /** Returns true if the index was not lost, and the operator has not asked for older data. */
-  private boolean isTakeOverByIntactIndex() throws IOException {
+  /**
+   * Returns true if this store may have deleted what the tier's catalog has, and no hold knows
+   * which of the two is newer. The operator can still ask for older data with --at or --overwrite.
+   */
+  private boolean isTakeOverByLiveStore() throws IOException {
+    boolean hasWritten = ownHead().isPresent() || !sent().manifests().isEmpty();
     return request.takesOver()
         && request.mergesSources()
         && !request.overwrites()
-        && !hold.state().covers(RestoreHold.Scope.DISKS);
+        && (hasWritten ? !hold.state().covers(RestoreHold.Scope.DISKS) : hold.wasResumed());
   }
 
   /**
@@ -425,11 +431,18 @@ final class StoreRestore {
     var here = target.identities().export();
     for (var name : new TreeSet<>(saved.keySet())) {
       if (!here.containsKey(name)) {
-        transcript.problem(
-            "%1$s: is only in the tier, and is not restored. If you have deleted it: ninebark tier resume %2$s. If you need it: ninebark restore --from %3$s --tier %2$s"
-                .formatted(name, request.tier().orElseThrow(), request.from()));
+        reportOnlyInTier(name, "");
       }
     }
+  }
+
+  /**
+   * @param scope the argument that limits a restore to it, after a space; empty for the whole store
+   */
+  private void reportOnlyInTier(String name, String scope) {
+    transcript.problem(
+        "%1$s: is only in the tier, and is not restored. If you need it: ninebark restore%2$s --from %3$s --tier %4$s. Then, or if you had deleted it: ninebark tier resume %4$s"
+            .formatted(name, scope, request.from(), request.tier().orElseThrow()));
   }
 
   private void reportLeftoverIdentities(Map<String, String> saved) throws IOException {

@@ -2274,6 +2274,29 @@ class BackupTrustTest {
   }
 
   @Test
+  void a_take_over_does_not_vouch_for_the_users_that_a_notice_has_borrowed() throws Exception {
+    var store = store(2);
+    var lost = store.backUp();
+    var forger = store.copy(provider);
+    var _ = forger.identities.add(Map.of("user intruder", "secret"));
+    forger.index.submit(new Command.ChangeIdentities(0, Map.of("user/any", Optional.of(""))));
+    var forged = forger.backUp();
+    namesOf(lost).forEach(provider.objects::remove);
+    assertThatThrownBy(store::backUp).isInstanceOf(SecondWriterException.class);
+    var afterNotice = store.now.plusSeconds(30);
+    namesOf(forged).forEach(provider.objects::remove);
+
+    store.keys.add(SECOND_KEY);
+    store.takeOver();
+
+    var restored = store.successor();
+    var _ = restored.restoreAt(afterNotice);
+    assertThat(restored.identities.export()).isEmpty();
+    assertProblem(store.check(), "does not return it");
+    assertRestored(store);
+  }
+
+  @Test
   void a_restore_prints_the_clock_if_the_name_of_its_restore_point_is_ahead() throws Exception {
     var store = store(2);
     store.now = SmallStore.START.plus(Duration.ofMinutes(10));

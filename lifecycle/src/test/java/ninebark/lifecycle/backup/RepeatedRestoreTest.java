@@ -319,19 +319,26 @@ class RepeatedRestoreTest {
     assertThat(lost.contents()).containsOnlyKeys("kept");
   }
 
-  @Test
-  void a_resumed_store_takes_no_user_from_a_tier_to_which_it_has_not_written_yet()
-      throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_resumed_store_takes_no_user_or_bucket_from_a_tier_to_which_it_has_not_written_yet(
+      boolean losesIndex) throws Exception {
     var store = lost.successor();
     assertThat(problems(store.recover(List.of()))).isEmpty();
     new RestoreHold(store.index).release();
+    if (losesIndex) {
+      new RestoreHold(store.index).place(RestoreHold.Scope.DISKS);
+    }
     var _ = lost.identities.add(Map.of("user intruder", "secret"));
+    lost.index.submit(new Command.CreateBucket(new BucketName("drop"), SmallStore.OWNER, "here"));
     var tiers = Map.of("COLD", writeNewerTier());
 
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThat(problems(store.recoverFromTiers(tiers)))
-          .anyMatch(line -> line.contains("user intruder: is only in the tier"));
+          .anyMatch(line -> line.contains("user intruder: is only in the tier"))
+          .anyMatch(line -> line.contains("bucket drop: is only in the tier"));
     }
+    assertThat(store.index.findBucket("drop")).isEmpty();
     assertThat(store.identities.export()).isEmpty();
   }
 
