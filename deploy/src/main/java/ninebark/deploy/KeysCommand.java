@@ -141,8 +141,10 @@ final class KeysCommand extends CommandGroup {
       throws IOException, InterruptedException {
     var sessions =
         endsSessions
-            ? "All temporary access keys, console logins and shared links under earlier root keys have ended.\n"
-                + "A stolen root key can also reveal other secrets, so continue with 'If the root key was stolen' in ENCRYPTION.md.\n"
+            ? """
+            All temporary access keys, console logins and shared links under earlier root keys have ended.
+            A stolen root key can also reveal other secrets, so follow 'If the root key was stolen' in ENCRYPTION.md.
+            """
             : "Temporary access keys under the old key work for another 36 hours. If that key"
                 + " may be stolen, end them now: ninebark keys rotate --end-sessions\n";
     return server.print(
