@@ -15,7 +15,8 @@ import java.util.Optional;
  * @param chainCount the chains that no operator has given up. A missing manifest divides a chain
  *     into two
  * @param matchCount the restore points of these chains that fit the requested moment
- * @param hasCloserMatch true if a chain that was given up just after the match has a later one
+ * @param hasCloserMatch true if a chain that was given up just after the match has a restore point
+ *     that is closer to the requested time
  * @param hasClockGoneBack true if a manifest before a match was written after that moment
  * @param isVouchedFor true if the match was written with the newest key of the key file, or if a
  *     manifest under that key refers to it through digests

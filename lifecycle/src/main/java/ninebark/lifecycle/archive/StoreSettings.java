@@ -36,9 +36,9 @@ public record StoreSettings(
   record IdentityDocuments(Map<String, String> byName) {}
 
   /**
-   * Returns true if a restore brings a document of a bucket back. A restored store must not act on
-   * other stores, because it may be a trial beside the original. The other documents are not
-   * archived either, because they contain the access keys of those stores.
+   * Returns true if a document of a bucket is archived and restored. Internal documents and those
+   * of replication are not, because they can contain the access keys of other stores, and because a
+   * restored store may be a trial beside the original, which must not act on those stores.
    */
   public static boolean isRestored(DocumentName name) {
     return name.equals(DocumentName.OF_MINIO_CLIENT)

@@ -115,7 +115,10 @@ final class Leftovers {
     }
   }
 
-  /** Notes that the command does not read one of the catalogs, which may have any bucket. */
+  /**
+   * Notes that the command does not read one of the catalogs. A bucket without a source is then not
+   * reported, because that catalog may have it.
+   */
   void skip() {
     hasSkippedCatalog = true;
   }

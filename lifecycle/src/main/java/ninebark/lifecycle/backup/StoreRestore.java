@@ -113,10 +113,14 @@ final class StoreRestore {
     }
   }
 
+  /** Returns what this store's index has recorded about the backup or tier that is restored. */
+  private BackupState archiveState() {
+    return new BackupState(target.index(), target.cipher(), request.tier());
+  }
+
   /** Returns the newest manifest that this store has itself written to the archive. */
   private Optional<Manifest.Link> ownHead() throws IOException {
-    return new BackupState(target.index(), target.cipher(), request.tier())
-        .head(BackupPlan.at(request.from()));
+    return archiveState().head(BackupPlan.at(request.from()));
   }
 
   private void placeHold() throws IOException {
@@ -253,12 +257,7 @@ final class StoreRestore {
               leftovers.fallBack();
             });
     var places = new VersionOrder(target.index(), archive, manifest, isOwn);
-    var cursor =
-        new RestoreCursor(
-            new BackupState(target.index(), target.cipher(), request.tier()),
-            manifest,
-            request,
-            transcript);
+    var cursor = new RestoreCursor(archiveState(), manifest, request, transcript);
     var versions =
         new VersionRestore(
             target,
@@ -368,8 +367,7 @@ final class StoreRestore {
 
   /** Returns this store's last uploads to the archive, including the unconfirmed ones. */
   private BackupState.Sent sent() throws IOException {
-    return new BackupState(target.index(), target.cipher(), request.tier())
-        .sent(BackupPlan.at(request.from()));
+    return archiveState().sent(BackupPlan.at(request.from()));
   }
 
   /**
@@ -480,7 +478,7 @@ final class StoreRestore {
    * @param hasCaughtUp true if a recovered index has received all that the archive has beyond it
    */
   private void updateOwnBackup(Manifest manifest, boolean hasCaughtUp) throws IOException {
-    var state = new BackupState(target.index(), target.cipher(), request.tier());
+    var state = archiveState();
     var plan = BackupPlan.at(request.from());
     if (archive.firstDamage().isPresent()) {
       var damage = archive.firstDamage().get();
