@@ -54,6 +54,7 @@ public final class MemoryDisk implements ShardDisk {
   public volatile DiskState state = DiskState.UP;
   private volatile UUID incarnation = DiskLocation.UNKNOWN_INCARNATION;
   public final AtomicLong readBytes = new AtomicLong();
+  public final AtomicLong listedCount = new AtomicLong();
 
   public MemoryDisk(DiskId id, CallListener listener) {
     this.id = id;
@@ -199,11 +200,14 @@ public final class MemoryDisk implements ShardDisk {
     if (state == DiskState.OFFLINE) {
       throw new DiskOfflineException(id + " is away");
     }
-    return records.entrySet().stream()
-        .filter(entry -> after.isEmpty() || entry.getKey().compareTo(after.get()) > 0)
-        .limit(limit)
-        .map(entry -> new StoredShard(entry.getKey(), entry.getValue().now.length))
-        .toList();
+    var page =
+        records.entrySet().stream()
+            .filter(entry -> after.isEmpty() || entry.getKey().compareTo(after.get()) > 0)
+            .limit(limit)
+            .map(entry -> new StoredShard(entry.getKey(), entry.getValue().now.length))
+            .toList();
+    listedCount.addAndGet(page.size());
+    return page;
   }
 
   @Override

@@ -3,6 +3,8 @@ package ninebark.scrubber;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import ninebark.erasure.ShardSet;
+import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairRequests;
 
@@ -31,6 +33,14 @@ public record ReportedLosses(
   @Override
   public List<StripeLoss> losses() {
     return unrepaired;
+  }
+
+  @Override
+  public ShardSet pendingShards(StripeKey stripe) {
+    return unrepaired.stream()
+        .filter(loss -> loss.stripe().equals(stripe))
+        .map(StripeLoss::shards)
+        .reduce(ShardSet.EMPTY, ShardSet::plus);
   }
 
   @Override

@@ -24,7 +24,14 @@ import ninebark.storagenode.StripeId;
  * <p>Threads: one.
  */
 final class GroupWalk {
-  private static final int PAGE = 256;
+  /**
+   * A disk's list does not stop at the end of a group. So the pages begin short and grow, because
+   * the walk of a small group would otherwise list mostly the shards of other groups.
+   */
+  private static final int FIRST_PAGE = 4;
+
+  private static final int PAGE_GROWTH = 4;
+  private static final int MAX_PAGE = 256;
 
   /**
    * The listed shards of a stripe.
@@ -44,6 +51,7 @@ final class GroupWalk {
     final ShardDisk disk;
     final ArrayDeque<ShardKey> page = new ArrayDeque<>();
     ShardKey after = new ShardKey(group.id(), new StripeId(0, 0), 0);
+    int pageSize = FIRST_PAGE;
     boolean atEnd;
     boolean failed;
 
@@ -71,8 +79,9 @@ final class GroupWalk {
 
     private void fill() {
       try {
-        var shards = disk.list(Optional.of(after), PAGE);
-        atEnd = shards.size() < PAGE;
+        var shards = disk.list(Optional.of(after), pageSize);
+        atEnd = shards.size() < pageSize;
+        pageSize = Math.min(MAX_PAGE, pageSize * PAGE_GROWTH);
         for (var shard : shards) {
           var key = shard.key();
           if (key.group().value() > group.id().value()) {

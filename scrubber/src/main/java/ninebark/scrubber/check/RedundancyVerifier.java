@@ -430,7 +430,8 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
       throws IOException, InterruptedException {
     long ended = nanos.getAsLong();
     while (open.size() > left) {
-      if (missing(group, open.getFirst()).isEmpty()) {
+      var missing = missing(group, open.getFirst());
+      if (missing.isEmpty()) {
         open.removeFirst();
         ended = nanos.getAsLong();
       } else if (!isBackgroundLeader.getAsBoolean()
@@ -441,10 +442,22 @@ public final class RedundancyVerifier implements Worker.Owner, AutoCloseable {
             open.getFirst().stripe());
         return false;
       } else {
-        Thread.sleep(REPAIR_POLL_INTERVAL);
+        pauseWhilePending(open.getFirst().stripe(), missing);
       }
     }
     return true;
+  }
+
+  /**
+   * Watches the repair queue, which costs no requests to the disks. The pause is limited, because
+   * another gateway may repair the shards first.
+   */
+  private void pauseWhilePending(StripeKey stripe, ShardSet shards) throws InterruptedException {
+    long began = nanos.getAsLong();
+    do {
+      Thread.sleep(REPAIR_POLL_INTERVAL);
+    } while (nanos.getAsLong() - began < INTERVAL.toNanos()
+        && !repairs.pendingShards(stripe).common(shards).isEmpty());
   }
 
   @Override

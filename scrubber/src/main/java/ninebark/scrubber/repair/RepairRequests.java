@@ -1,6 +1,8 @@
 package ninebark.scrubber.repair;
 
 import java.util.List;
+import ninebark.erasure.ShardSet;
+import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
 
 /** Takes stripes that need repair, from all that search for them. Threads: safe. */
@@ -13,6 +15,9 @@ public interface RepairRequests {
 
   /** Returns the stripes that are not repaired yet, including those that are beyond repair. */
   List<StripeLoss> losses();
+
+  /** Returns the shards of a stripe whose repair is waiting or running. It asks no disk. */
+  ShardSet pendingShards(StripeKey stripe);
 
   /** Returns true while a stripe without remaining redundancy is repaired: all reading waits. */
   boolean isUrgent();

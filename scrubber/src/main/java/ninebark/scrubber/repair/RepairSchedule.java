@@ -426,9 +426,22 @@ final class RepairSchedule {
   List<StripeLoss> losses() {
     List<StripeLoss> all = new ArrayList<>(queue.losses());
     for (var repair : running.values()) {
-      all.add(repair.newLoss.map(repair.plan.loss()::and).orElse(repair.plan.loss()));
+      all.add(currentLoss(repair));
     }
     return all;
+  }
+
+  /** Returns the shards of a stripe whose repair is waiting or running. */
+  ShardSet pendingShards(StripeKey stripe) {
+    return Optional.ofNullable(running.get(stripe))
+        .map(RepairSchedule::currentLoss)
+        .or(() -> queue.find(stripe).map(RepairQueue.Entry::loss))
+        .map(StripeLoss::shards)
+        .orElse(ShardSet.EMPTY);
+  }
+
+  private static StripeLoss currentLoss(Running repair) {
+    return repair.newLoss.map(repair.plan.loss()::and).orElse(repair.plan.loss());
   }
 
   /** Returns how soon {@link #begin} may have another result if nothing else happens. */

@@ -249,6 +249,11 @@ public final class Repairer implements Worker.Owner, RepairRequests, AutoCloseab
     return locked(() -> schedule.losses());
   }
 
+  @Override
+  public ShardSet pendingShards(StripeKey stripe) {
+    return locked(() -> schedule.pendingShards(stripe));
+  }
+
   public Status status() {
     var now = now();
     return locked(

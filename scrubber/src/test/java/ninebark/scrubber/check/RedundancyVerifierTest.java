@@ -3,8 +3,13 @@ package ninebark.scrubber.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.MemoryCluster.Stripe;
@@ -12,7 +17,10 @@ import ninebark.scrubber.ReportedLosses;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.MissingShardReports;
 import ninebark.scrubber.repair.StripeReferenceState;
+import ninebark.storagenode.GroupId;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RedundancyVerifierTest {
   private long nanos;
@@ -24,29 +32,37 @@ class RedundancyVerifierTest {
     Stripe stripe = store.write();
     var key = stripe.key().shard(shard);
     store.cluster.assignedDisk(key).lose(key);
+    var requested = new ArrayList<ShardSet>();
+    var repairs =
+        new ReportedLosses(
+            loss -> {
+              requested.add(loss.shards());
+              store.losses.add(loss);
+              store.repair();
+            });
+    verifyShardZero(store, key.group(), repairs, () -> nanos);
+    return requested;
+  }
+
+  private void verifyShardZero(
+      SimulatedStore store, GroupId group, ReportedLosses repairs, LongSupplier clock)
+      throws IOException, InterruptedException {
     var map = new CurrentClusterMap(store.index, store.cluster.map);
     new MissingShardReports(map, List::of, _ -> StripeReferenceState.UNDECIDED)
-        .report(key.group(), ShardSet.of(0));
-    var requested = new ArrayList<ShardSet>();
+        .report(group, ShardSet.of(0));
     var verifier =
         new RedundancyVerifier(
             map,
             store.cluster::disk,
             _ -> StripeReferenceState.UNDECIDED,
-            new ReportedLosses(
-                loss -> {
-                  requested.add(loss.shards());
-                  store.losses.add(loss);
-                  store.repair();
-                }),
+            repairs,
             () -> true,
             () -> store.now,
-            () -> nanos);
+            clock);
     assertThat(verifier.verifyOnce()).isFalse();
     nanos += MissingShardReports.EXPIRY.toNanos();
     assertThat(verifier.verifyOnce()).isTrue();
-    assertThat(map.get().group(key.group()).orElseThrow().missing().isEmpty()).isTrue();
-    return requested;
+    assertThat(map.get().group(group).orElseThrow().missing().isEmpty()).isTrue();
   }
 
   @Test
@@ -58,6 +74,80 @@ class RedundancyVerifierTest {
   @Test
   void other_shards_of_an_unreferenced_stripe_are_not_repaired() throws Exception {
     assertThat(repairsIfMissing(SimulatedStore.SCHEME.k())).isEmpty();
+  }
+
+  @Test
+  void the_disks_are_not_polled_while_a_repair_waits_in_the_queue() throws Exception {
+    var store = new SimulatedStore(1);
+    var queries = new AtomicInteger();
+    store.cluster.listener = (_, _, _) -> queries.addAndGet(store.losses.size());
+    var polls = new AtomicInteger();
+
+    verifyWithQueuedRepair(
+        store,
+        () -> {
+          if (polls.incrementAndGet() == 8) {
+            assertThat(queries).as("one look at the stripe").hasValueLessThanOrEqualTo(3);
+            store.repair();
+          }
+        });
+
+    assertThat(polls).hasValue(8);
+  }
+
+  @Test
+  void a_stripe_that_another_gateway_has_repaired_counts_although_it_is_still_queued()
+      throws Exception {
+    var store = new SimulatedStore(1);
+    var polls = new AtomicInteger();
+
+    verifyWithQueuedRepair(
+        store,
+        () -> {
+          nanos += Duration.ofMillis(500).toNanos();
+          if (polls.incrementAndGet() == 3) {
+            var queued = List.copyOf(store.losses);
+            store.repair();
+            store.losses.addAll(queued);
+          }
+        });
+
+    assertThat(store.losses).hasSize(1);
+  }
+
+  /**
+   * Verifies a group in which one stripe lacks a shard, and expects the group to become complete.
+   *
+   * @param whileQueued runs whenever the verifier reads its clock while the repair is queued
+   */
+  private void verifyWithQueuedRepair(SimulatedStore store, Runnable whileQueued) throws Exception {
+    var key = store.write().key().shard(0);
+    store.cluster.assignedDisk(key).lose(key);
+    verifyShardZero(
+        store,
+        key.group(),
+        new ReportedLosses(store.losses::add, () -> false, store.losses),
+        () -> {
+          if (!store.losses.isEmpty()) {
+            whileQueued.run();
+          }
+          return nanos;
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 4, 20, 21, 600})
+  void a_walk_lists_shards_in_proportion_to_its_own_group(int stripeCount) throws IOException {
+    var store = new SimulatedStore(1);
+    for (int i = 0; i < stripeCount + 300; i++) {
+      var _ = store.cluster.write(i < stripeCount ? 0 : 1, 1 + i, 1, 64, store.random);
+    }
+    var walk = new GroupWalk(store.cluster.map.groups().getFirst(), store.cluster::disk);
+
+    assertThat(Stream.generate(walk::next).takeWhile(Optional::isPresent)).hasSize(stripeCount);
+    assertThat(store.cluster.disks.values())
+        .allSatisfy(
+            disk -> assertThat(disk.listedCount).hasValueLessThanOrEqualTo(4L * (stripeCount + 1)));
   }
 
   @Test

@@ -133,6 +133,20 @@ class RepairScheduleTest {
   }
 
   @Test
+  void shards_are_pending_while_their_repair_waits_and_while_it_runs() {
+    var schedule = new RepairSchedule(config(10, 4, 4));
+    var loss = loss(0, 1, START, 2);
+    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.EMPTY);
+
+    schedule.report(loss, world);
+    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.of(2));
+
+    assertThat(schedule.begin(world, now)).hasSize(1);
+    schedule.report(loss(0, 1, START, 3), world);
+    assertThat(schedule.pendingShards(loss.stripe())).isEqualTo(ShardSet.of(2, 3));
+  }
+
+  @Test
   void a_repair_that_waits_for_a_disk_begins_when_the_disk_is_replaced() {
     var schedule = new RepairSchedule(config(10, 4, 4));
     world.states.put(world.assigned(0, 2), DiskState.OFFLINE);
