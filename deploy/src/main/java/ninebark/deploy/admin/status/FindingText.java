@@ -77,7 +77,7 @@ enum FindingText {
       Level.OK,
       "all data is on one drive, including the index and its mirror",
       "add drives (see deploy/docs/operations/DISKS.md) or start a backup; no action is needed if"
-          + " this drive is a mirrored RAID"),
+          + " the store has a backup, or if this drive is a mirrored RAID"),
 
   OBJECTS_LOST(
       Level.CRITICAL,
