@@ -1,6 +1,7 @@
 package ninebark.gateway.http;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -175,7 +176,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event instanceof ChannelInputShutdownEvent) {
+    if (event instanceof TlsDetector.PlainRequest(var response) && state != State.LINGERING) {
+      linger(ByteBufUtil.writeAscii(ctx.alloc(), response));
+      updateReading();
+    } else if (event instanceof ChannelInputShutdownEvent) {
       inputClosed = true;
       switch (state) {
         // Earlier responses may not be sent completely yet.

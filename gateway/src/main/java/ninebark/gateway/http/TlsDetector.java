@@ -2,8 +2,6 @@ package ninebark.gateway.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SniHandler;
@@ -33,6 +31,12 @@ final class TlsDetector extends ByteToMessageDecoder {
 
   private static final String TEXT = "This port serves HTTPS. Use https://.";
 
+  /**
+   * Tells the {@link Connection} to send this response and to discard all further input. If it were
+   * closed at once, a client that is still sending its body would get a reset instead.
+   */
+  record PlainRequest(String response) {}
+
   private final ServerCertificates certificates;
 
   TlsDetector(ServerCertificates certificates) {
@@ -50,8 +54,8 @@ final class TlsDetector extends ByteToMessageDecoder {
               Math.min(in.readableBytes(), MAX_REQUEST_BYTES),
               StandardCharsets.ISO_8859_1);
       in.skipBytes(in.readableBytes());
-      ctx.writeAndFlush(ByteBufUtil.writeAscii(ctx.alloc(), response(request)))
-          .addListener(ChannelFutureListener.CLOSE);
+      ctx.fireUserEventTriggered(new PlainRequest(response(request)));
+      ctx.pipeline().remove(this);
     }
   }
 

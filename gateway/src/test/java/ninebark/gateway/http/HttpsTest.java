@@ -53,7 +53,7 @@ class HttpsTest {
           TIMEOUT,
           TIMEOUT,
           List.of(),
-          new HttpConfig.Internal(TIMEOUT, TIMEOUT, HttpConfig.DEFAULT.internal().lingerTimeout()));
+          new HttpConfig.Internal(TIMEOUT, TIMEOUT, TIMEOUT));
 
   static {
     new Random(1).nextBytes(BODY);
@@ -274,6 +274,23 @@ class HttpsTest {
       assertThat(new String(get(socket), StandardCharsets.US_ASCII))
           .startsWith("HTTP/1.1 308")
           .contains("Location: https://h/\r\n");
+    }
+  }
+
+  /** A reset would make the client fail before it has read the response. */
+  @Test
+  void the_body_of_a_plain_request_may_arrive_after_the_response() throws Exception {
+    for (var host : List.of("Host: h\r\n", "")) {
+      try (var socket = new Socket()) {
+        socket.setSendBufferSize(4096);
+        socket.connect(server.address());
+        var head = "PUT / HTTP/1.1\r\n" + host + "Content-Length: 500000\r\n\r\n";
+        socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+        var response = socket.getInputStream().readAllBytes();
+
+        socket.getOutputStream().write(new byte[500_000]);
+        assertThat(response).asString(StandardCharsets.US_ASCII).endsWith("Use https://.");
+      }
     }
   }
 
