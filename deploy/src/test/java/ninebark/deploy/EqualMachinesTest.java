@@ -6,27 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -37,9 +29,7 @@ import ninebark.deploy.admin.cluster.FreePorts;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.deploy.process.ClusterIndex;
-import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.ConfigFile;
-import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.member.FirstMember;
 import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.deploy.setup.member.Membership;
@@ -50,10 +40,10 @@ import ninebark.metadata.Query;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -63,45 +53,49 @@ class EqualMachinesTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   @TempDir Path folder;
-  private final Map<String, Store> running = new ConcurrentHashMap<>();
-  private final Map<String, String> settings = new ConcurrentHashMap<>();
-  private final CountDownLatch restart = new CountDownLatch(1);
+  private TestMachines machines;
   private long offloadedBytes;
+
+  @BeforeEach
+  void prepare() {
+    machines = new TestMachines(folder, () -> FreePorts.findConsecutive(TestMachines.PORT_COUNT));
+  }
 
   @AfterEach
   void stop() {
-    running.values().parallelStream().forEach(Store::close);
+    machines.close();
   }
 
   @Test
   void a_server_becomes_three_machines_and_is_replaced_by_a_fourth() throws Exception {
     var body = new byte[300_000];
     new Random(1).nextBytes(body);
-    start("a", Map.of());
-    try (var s3 = client("a")) {
+    machines.start("a", Map.of());
+    try (var s3 = machines.client("a")) {
       s3.createBucket(r -> r.bucket("kept"));
       s3.putObject(r -> r.bucket("kept").key("before"), RequestBody.fromBytes(body));
     }
-    assertThat(pages("a").page("/health/redundant").statusCode()).isEqualTo(503);
+    assertThat(machines.pages("a").page("/health/redundant").statusCode()).isEqualTo(503);
 
-    joinSecond();
+    machines.joinSecond();
     assertThat(findings("b"))
         .contains("the store stops while either of them is down", "recent small objects are lost");
-    assertThat(pages("b").page("/health/redundant").statusCode()).isEqualTo(503);
+    assertThat(machines.pages("b").page("/health/redundant").statusCode()).isEqualTo(503);
 
-    join("c", invite("b"));
+    machines.join("c", machines.invite("b"));
     awaitRedundancy("c");
     var first = Membership.read(folder.resolve("a")).orElseThrow().self().name();
-    var admin = new AdminClient(pages("c").admin(), Optional.empty(), () -> TestStore.ROOT);
+    var admin =
+        new AdminClient(machines.pages("c").admin(), Optional.empty(), () -> TestStore.ROOT);
     assertThatThrownBy(() -> admin.command("/disks/remove", Map.of("node", first)))
         .hasMessageContaining("still holds data");
 
-    running.remove("a").close();
+    machines.stop("a");
     Waiting.await(TIMEOUT, () -> findings("c").contains("invite --replace " + first));
-    join("d", invite("c", "--replace=" + first));
+    machines.join("d", machines.invite("c", "--replace=" + first));
     assertThat(Membership.read(folder.resolve("d")).orElseThrow().self().az()).isEqualTo("room-a");
-    assertThatThrownBy(() -> start("a", Map.of())).hasMessageContaining("was removed");
-    try (var s3 = client("d")) {
+    assertThatThrownBy(() -> machines.start("a", Map.of())).hasMessageContaining("was removed");
+    try (var s3 = machines.client("d")) {
       assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key("before")).asByteArray())
           .isEqualTo(body);
     }
@@ -114,39 +108,33 @@ class EqualMachinesTest {
       throws Exception {
     var body = new byte[300_000];
     new Random(1).nextBytes(body);
-    start("a", Map.of());
-    try (var s3 = client("a")) {
+    machines.start("a", Map.of());
+    try (var s3 = machines.client("a")) {
       s3.createBucket(r -> r.bucket("kept"));
       s3.putObject(r -> r.bucket("kept").key("before"), RequestBody.fromBytes(body));
     }
-    settings.put("b", TestStore.https(folder));
-    var token = invite("a", "--own-address=" + freeAddress(), "--own-az=room-a");
-    var second = new FutureTask<Void>(() -> join("b", token));
-    Thread.ofPlatform().daemon().start(second);
-    Waiting.await(TIMEOUT, () -> restart.getCount() == 0 || second.isDone());
-    running.remove("a").close();
-    interruptConversion();
-    start("a", Map.of());
-    second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    join("c", invite("b"));
+    machines.configure("b", TestStore.https(folder));
+    machines.joinSecond(this::interruptConversion);
+    machines.join("c", machines.invite("b"));
     awaitRedundancy("c");
 
     var old = Membership.read(folder.resolve("c")).orElseThrow().self();
-    start(
+    machines.start(
         "d",
         Map.of(
-            JoinOptions.TOKEN_VARIABLE, invite("a"),
-            JoinOptions.ADDRESS_VARIABLE, freeAddress(),
+            JoinOptions.TOKEN_VARIABLE, machines.invite("a"),
+            JoinOptions.ADDRESS_VARIABLE, machines.nextAddress(),
             JoinOptions.AZ_VARIABLE, old.az()));
     // Its AZ has a voter already, so this machine starts again without a replica that votes.
-    running.remove("d").close();
-    start("d", Map.of());
-    try (var s3 = client("d")) {
+    machines.stop("d");
+    machines.start("d", Map.of());
+    try (var s3 = machines.client("d")) {
       s3.putObject(r -> r.bucket("kept").key("after"), RequestBody.fromBytes(body));
     }
 
     CommandOutput.printed(0, "node", "drain", old.name(), "--yes", "--data=" + folder.resolve("b"));
-    var admin = new AdminClient(pages("a").admin(), Optional.empty(), () -> TestStore.ROOT);
+    var admin =
+        new AdminClient(machines.pages("a").admin(), Optional.empty(), () -> TestStore.ROOT);
     Waiting.awaitAsserted(
         TIMEOUT,
         () -> {
@@ -155,10 +143,10 @@ class EqualMachinesTest {
               .doesNotThrowAnyException();
         });
     awaitRedundancy("d");
-    Waiting.await(TIMEOUT, () -> pages("c").page("/health/ready").statusCode() == 503);
+    Waiting.await(TIMEOUT, () -> machines.pages("c").page("/health/ready").statusCode() == 503);
 
-    running.remove("a").close();
-    try (var s3 = client("d")) {
+    machines.stop("a");
+    try (var s3 = machines.client("d")) {
       for (var key : List.of("before", "after")) {
         assertThat(s3.getObjectAsBytes(r -> r.bucket("kept").key(key)).asByteArray())
             .isEqualTo(body);
@@ -172,15 +160,15 @@ class EqualMachinesTest {
   void backup_tier_replication_partitions_and_renewals_outlast_the_first_machine()
       throws Exception {
     for (var name : List.of("a", "b", "c", "d")) {
-      settings.put(name, "lifecycle: {day-length: 10 min}\n");
+      machines.configure(name, "lifecycle: {day-length: 10 min}\n");
     }
     var declared = TestStore.FEW_DISKS + "declare: {buckets: {archives: {}}}";
     try (var other = TestStore.start(folder.resolve("other"), declared);
         var atOther = other.client()) {
-      start("a", Map.of());
+      machines.start("a", Map.of());
       var archives = other.endpoint() + "/archives/";
       CommandOutput.printed(0, "keys", "backup", "" + folder.resolve("saved.key"), data("a"));
-      try (var s3 = client("a")) {
+      try (var s3 = machines.client("a")) {
         s3.createBucket(r -> r.bucket("kept"));
       }
       CommandOutput.succeed(
@@ -199,39 +187,38 @@ class EqualMachinesTest {
           "--wait",
           data("a"));
 
-      joinSecond();
+      machines.joinSecond();
       // The new partition begins on these two machines, and must spread to the later ones.
       Waiting.await(TIMEOUT, () -> index("list", data("b")).contains("follows"));
       Waiting.await(TIMEOUT, () -> index("split", "kept/c", data("b")).startsWith("0 "));
       assertThat(index("remove", "any", data("b"))).contains("ninebark node remove");
-      join("c", invite("b"));
+      machines.join("c", machines.invite("b"));
       awaitRedundancy("c");
 
       var first = Membership.read(folder.resolve("a")).orElseThrow().self().name();
-      running.remove("a").close();
+      machines.stop("a");
       awaitRenewal("b");
       awaitRenewal("c");
       putOnDisksAndInTier("c", "later");
       Waiting.await(TIMEOUT, () -> findings("c").contains("invite --replace " + first));
-      join("d", invite("c", "--replace=" + first));
+      machines.join("d", machines.invite("c", "--replace=" + first));
       awaitRedundancy("d");
-      running.remove("b").close();
+      machines.stop("b");
       var replaced = Instant.now();
 
       var keys = List.of("before", "cold/before", "later", "cold/later");
-      assertHas(() -> client("d"), keys);
+      assertHas(() -> machines.client("d"), keys);
       Waiting.await(TIMEOUT, () -> atOther.listObjectsV2(r -> r.bucket("kept")).keyCount() == 4);
       assertHas(other::client, keys);
       Waiting.awaitAsserted(
           TIMEOUT,
           () -> {
             Pace.pause(Duration.ofSeconds(2));
-            var until = pages("d").json("/backup").findPath("completeUntil");
+            var until = machines.pages("d").json("/backup").findPath("completeUntil");
             assertThat(until.isString()).isTrue();
             assertThat(Instant.parse(until.asString())).isAfter(replaced);
           });
       stop();
-      running.clear();
       try (var restored = TestStore.start(folder.resolve("restored"), TestStore.FEW_DISKS)) {
         var key = "--key=" + folder.resolve("saved.key");
         var arguments = List.of("--from=" + archives + "backup", key, data("restored"));
@@ -247,11 +234,11 @@ class EqualMachinesTest {
   @Tag("soak")
   void the_groups_of_earlier_codes_leave_the_map_and_uploads_go_on() throws Exception {
     for (var name : List.of("a", "b", "c")) {
-      settings.put(name, "garbage-collection: {grace: 0 s}\nsnapshots: {interval: 10 s}\n");
+      machines.configure(name, "garbage-collection: {grace: 0 s}\nsnapshots: {interval: 10 s}\n");
     }
-    start("a", Map.of());
-    joinSecond();
-    join("c", invite("b"));
+    machines.start("a", Map.of());
+    machines.joinSecond();
+    machines.join("c", machines.invite("b"));
 
     var cluster = Membership.configure(ConfigFile.read(folder.resolve("c.yaml"))).cluster();
     var replicas = ClusterIndex.of(ClusterIdentity.of(cluster, Set.of()), cluster).orElseThrow();
@@ -264,11 +251,11 @@ class EqualMachinesTest {
             return map.groups().size() < map.nextGroupNumber();
           });
     }
-    try (var s3 = client("c")) {
+    try (var s3 = machines.client("c")) {
       s3.createBucket(r -> r.bucket("kept"));
       s3.putObject(r -> r.bucket("kept").key("after"), RequestBody.fromBytes(body("after")));
     }
-    assertHas(() -> client("a"), List.of("after"));
+    assertHas(() -> machines.client("a"), List.of("after"));
   }
 
   private String data(String name) {
@@ -292,7 +279,7 @@ class EqualMachinesTest {
   }
 
   private void putOnDisksAndInTier(String name, String key) throws Exception {
-    try (var s3 = client(name)) {
+    try (var s3 = machines.client(name)) {
       s3.putObject(r -> r.bucket("kept").key(key), RequestBody.fromBytes(body(key)));
       s3.putObject(
           r -> r.bucket("kept").key("cold/" + key).storageClass("COLD"),
@@ -374,7 +361,7 @@ class EqualMachinesTest {
   /**
    * Leaves the files of two kills: while the new replica is built, and while the old is deleted.
    */
-  private void interruptConversion() throws Exception {
+  private Void interruptConversion() throws Exception {
     var config = ConfigFile.read(folder.resolve("a.yaml"));
     try (var data = DataFolder.open(config.data())) {
       var draft = data.root().resolve("index.member");
@@ -384,77 +371,11 @@ class EqualMachinesTest {
       Files.move(data.index(), draft);
       Files.createDirectories(data.index().resolve("log"));
     }
-  }
-
-  private void joinSecond() throws Exception {
-    var token = invite("a", "--own-address=" + freeAddress(), "--own-az=room-a");
-    var second = new FutureTask<Void>(() -> join("b", token));
-    Thread.ofPlatform().daemon().start(second);
-    // The command 'server' restarts the store in the same way.
-    Waiting.await(TIMEOUT, () -> restart.getCount() == 0 || second.isDone());
-    running.remove("a").close();
-    start("a", Map.of());
-    second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-  }
-
-  private static String freeAddress() throws IOException {
-    return "127.0.0.1:" + FreePorts.findConsecutive(3);
-  }
-
-  private Void join(String name, String token) throws Exception {
-    start(
-        name,
-        Map.of(JoinOptions.TOKEN_VARIABLE, token, JoinOptions.ADDRESS_VARIABLE, freeAddress()));
     return null;
   }
 
-  /** Only the first server gets the keys of the root account; the others must receive them. */
-  private void start(String name, Map<String, String> options) throws Exception {
-    var file =
-        Files.writeString(
-            folder.resolve(name + ".yaml"),
-            "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s"
-                .formatted(
-                    folder.resolve(name), TestStore.FEW_DISKS + settings.getOrDefault(name, "")));
-    running.put(
-        name,
-        Store.start(
-            ConfigFile.read(file),
-            new Store.Growing(JoinOptions.read(options), restart::countDown),
-            name.equals("a") ? TestStore.KEYS : Map.of(),
-            InstantSource.system(),
-            TestStore::fail));
-  }
-
-  private String invite(String name, String... options) {
-    var arguments = Stream.of("node", "invite", "--data=" + folder.resolve(name));
-    var printed =
-        CommandOutput.printed(
-            0, Stream.concat(arguments, Stream.of(options)).toArray(String[]::new));
-    return Pattern.compile("--join (\\S+)")
-        .matcher(printed)
-        .results()
-        .findFirst()
-        .orElseThrow()
-        .group(1);
-  }
-
-  /** Returns a client that retries as long as the index may need to elect a leader. */
-  private S3Client client(String name) {
-    var endpoint = URI.create("http://" + HostPort.format(running.get(name).address()));
-    var retries = AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(20).build();
-    return StoreProcess.builder(endpoint, TIMEOUT)
-        .overrideConfiguration(more -> more.retryStrategy(retries))
-        .build();
-  }
-
-  private AdminPages pages(String name) {
-    var admin = URI.create("http://" + HostPort.format(running.get(name).adminAddress()));
-    return new AdminPages(admin, TIMEOUT, Optional.of(folder.resolve(name)), Path.of("/"));
-  }
-
   private String findings(String name) throws IOException {
-    return pages(name).json("/status").get("findings").toString();
+    return machines.pages(name).json("/status").get("findings").toString();
   }
 
   private void awaitRedundancy(String name) throws IOException {
@@ -462,7 +383,8 @@ class EqualMachinesTest {
         TIMEOUT,
         () -> {
           Pace.pause(Duration.ofMillis(500));
-          assertThat(pages(name).page("/health/redundant").body()).contains("any one AZ may fail");
+          assertThat(machines.pages(name).page("/health/redundant").body())
+              .contains("any one AZ may fail");
           assertThat(findings(name)).contains("any one machine may fail");
         });
   }
