@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.storagenode.fixture.Waiting;
@@ -22,11 +23,16 @@ import ninebark.storagenode.fixture.Waiting;
  * provider/                             the server's backup and remote tier, a file for each object
  * settings.yaml, saved.key              their configuration, and the server's root key
  * server.json, cluster.json             their {@link SampleContents}
+ * held/                                 since 0.2.0: a server that is on hold after a restore
+ * machines/a/, machines/b/              since 0.2.0: a server that has grown to two equal machines
  * </pre>
  */
 final class ReleaseSample implements AutoCloseable {
   /** The source of arguments for a test of each release. */
   static final String ALL = "ninebark.deploy.ReleaseSample#releases";
+
+  /** The same for the parts that the sample of 0.1.0 does not have. */
+  static final String SINCE_0_2_0 = "ninebark.deploy.ReleaseSample#releasesAfterTheFirst";
 
   static final Path RELEASES = Path.of("src/test/resources/releases");
   private static final String ARCHIVE = "stores.tar.gz";
@@ -35,6 +41,7 @@ final class ReleaseSample implements AutoCloseable {
   // The folders store these ports. Neither other tests nor the system choose them.
   private static final int PROVIDER_PORT = 19_410;
   private static final List<Integer> CLUSTER_PORTS = List.of(19_411, 19_412, 19_413);
+  private static final int FIRST_MACHINE_PORT = 19_414;
 
   private static final Duration TURN_TIMEOUT = Duration.ofMinutes(15);
 
@@ -74,6 +81,10 @@ final class ReleaseSample implements AutoCloseable {
     }
   }
 
+  static List<String> releasesAfterTheFirst() throws IOException {
+    return releases().stream().filter(release -> !release.equals("0.1.0")).toList();
+  }
+
   static Path archiveOf(String release) {
     return RELEASES.resolve(release).resolve(ARCHIVE);
   }
@@ -103,26 +114,45 @@ final class ReleaseSample implements AutoCloseable {
     return new TestCluster(file("cluster"), settings(), TestStore.KEYS, CLUSTER_PORTS);
   }
 
+  TestStore startHeldServer() throws Exception {
+    return TestStore.start(
+        file("held"), TestStore.FEW_DISKS + Files.readString(file("settings.yaml")));
+  }
+
+  /** Returns the equal machines, none of which is started yet. */
+  TestMachines machines() throws IOException {
+    var port = new AtomicInteger(FIRST_MACHINE_PORT);
+    return new TestMachines(
+        Files.createDirectories(file("machines")), () -> port.getAndAdd(TestMachines.PORT_COUNT));
+  }
+
   /** Starts a new store beside the sample, and restores the tier and the backup as after a loss. */
   TestStore restore() throws Exception {
     var data = folder.resolveSibling("restored");
     var store = TestStore.start(data, settings());
     try {
-      var key = "--key=" + file("saved.key");
       CommandOutput.succeed(
           new RestoreCommand(BOTH_KEYS),
           "--from=" + url("tier"),
           "--tier=GLACIER_IR",
           "--take-over",
-          key,
+          "--key=" + file("saved.key"),
           "--data=" + data);
-      CommandOutput.succeed(
-          new RestoreCommand(BOTH_KEYS), "--from=" + url("backup"), key, "--data=" + data);
+      restoreBackup(data);
       return store;
     } catch (AssertionError failed) {
       store.close();
       throw failed;
     }
+  }
+
+  /** Restores the backup into the running store with this data folder. */
+  void restoreBackup(Path data) {
+    CommandOutput.succeed(
+        new RestoreCommand(BOTH_KEYS),
+        "--from=" + url("backup"),
+        "--key=" + file("saved.key"),
+        "--data=" + data);
   }
 
   /** Returns all files and folders with this name. */
@@ -164,6 +194,8 @@ final class ReleaseSample implements AutoCloseable {
         archive.toString(),
         "--exclude=LOG*",
         "--exclude=server.yaml",
+        "--exclude=held.yaml",
+        "--exclude=?.yaml",
         "--exclude=*-?.yaml",
         "-C",
         folder.toString(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.Folders;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import software.amazon.awssdk.core.sync.RequestBody;
 
 /**
  * Opens the stores that each release has written, and compares all their contents. If this fails, a
@@ -122,6 +124,41 @@ class ReleasedFormatsTest {
     }
     CommandOutput.printed(0, "recover", "index", "--data=" + sample.file("server"));
     assertServerHas(contents);
+  }
+
+  /** If an upgrade ended the hold, lifecycle rules would delete data that nobody has looked at. */
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.SINCE_0_2_0)
+  void a_restored_server_stays_on_hold_until_it_is_resumed(String release) throws Exception {
+    sample.unpack(ReleaseSample.archiveOf(release));
+    try (var store = sample.startHeldServer()) {
+      var hold = store.pages().json("/recovery/preview");
+      assertThat(hold.get("scope").asString()).isEqualToIgnoringCase("store");
+      assertThat(hold.get("buckets").toString()).contains("plain", SampleContents.KINDS);
+
+      // A repeated restore reads what the hold has recorded about each bucket.
+      sample.restoreBackup(sample.file("held"));
+      CommandOutput.printed(0, "recover", "resume", "--yes", "--data=" + sample.file("held"));
+      assertThat(store.pages().json("/recovery/preview").get("buckets").values()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(ReleaseSample.SINCE_0_2_0)
+  void equal_machines_find_each_other_and_have_their_objects(String release) throws Exception {
+    sample.unpack(ReleaseSample.archiveOf(release));
+    try (var machines = sample.machines()) {
+      machines.startBoth();
+      for (var name : List.of("a", "b")) {
+        try (var s3 = machines.client(name)) {
+          s3.putObject(
+              r -> r.bucket("plain").key("new"), RequestBody.fromString(SampleContents.PART));
+          assertThat(List.of("a", "b", "new"))
+              .map(key -> s3.getObjectAsBytes(r -> r.bucket("plain").key(key)).asUtf8String())
+              .containsOnly(SampleContents.PART);
+        }
+      }
+    }
   }
 
   @ParameterizedTest

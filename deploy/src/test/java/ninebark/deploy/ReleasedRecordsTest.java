@@ -35,23 +35,26 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedRecordsTest {
   private static final String LEVEL = "feature level ";
 
-  /** The gateway's JSON documents, and the names from which keys and rows are derived. */
+  /** The JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
       List.of(
-          "access.identities.IamResource",
-          "access.identities.IamResource$Kind",
-          "access.identities.ReplicatedIdentities$Group",
-          "access.identities.ReplicatedIdentities$Merged",
-          "access.identities.RootKeyHistory",
-          "access.identities.SecretBox$Purpose",
-          "access.identities.Session",
-          "events.destination.DestinationConfig",
-          "remote.replication.ReplicationReports$State",
-          "remote.replication.SettingsReplication$Sent",
-          "remote.replication.Verification",
-          "s3.targets.ReplicatedSettings$Merged",
-          "s3.targets.ReplicatedSettings$Settings",
-          "services.sites.Arrival");
+          "deploy.setup.member.Applicant",
+          "deploy.setup.member.MemberReply",
+          "deploy.setup.member.Membership",
+          "gateway.access.identities.IamResource",
+          "gateway.access.identities.IamResource$Kind",
+          "gateway.access.identities.ReplicatedIdentities$Group",
+          "gateway.access.identities.ReplicatedIdentities$Merged",
+          "gateway.access.identities.RootKeyHistory",
+          "gateway.access.identities.SecretBox$Purpose",
+          "gateway.access.identities.Session",
+          "gateway.events.destination.DestinationConfig",
+          "gateway.remote.replication.ReplicationReports$State",
+          "gateway.remote.replication.SettingsReplication$Sent",
+          "gateway.remote.replication.Verification",
+          "gateway.s3.targets.ReplicatedSettings$Merged",
+          "gateway.s3.targets.ReplicatedSettings$Settings",
+          "gateway.services.sites.Arrival");
 
   private final Set<Class<?>> visited = new HashSet<>();
   private final Set<String> lines = new TreeSet<>();
@@ -97,7 +100,7 @@ class ReleasedRecordsTest {
                             arguments(codec.getGenericType()))));
     var _ = visit(QueryResponseFormat.Response.class);
     for (var name : WITHOUT_CODEC) {
-      var _ = visit(Class.forName("ninebark.gateway." + name));
+      var _ = visit(Class.forName("ninebark." + name));
     }
   }
 

@@ -3,15 +3,18 @@ package ninebark.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static ninebark.deploy.TestStore.BOTH_KEYS;
 import static ninebark.deploy.TestStore.ROOT;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
+import ninebark.deploy.setup.config.ShortStripes;
 import ninebark.gateway.client.S3Client;
 import ninebark.metadata.ClosedGroups;
 import ninebark.metadata.Command;
@@ -19,6 +22,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.UploadId;
+import software.amazon.awssdk.core.sync.RequestBody;
 
 /** Fills a {@link ReleaseSample} with each kind of version, setting, identity and row. */
 record SampleWriter(ReleaseSample sample) {
@@ -42,7 +46,9 @@ record SampleWriter(ReleaseSample sample) {
   void write() throws Exception {
     Files.writeString(sample.file("settings.yaml"), SETTINGS);
     writeServer();
+    writeHeldServer();
     writeCluster();
+    writeMachines();
   }
 
   private void writeServer() throws Exception {
@@ -68,15 +74,44 @@ record SampleWriter(ReleaseSample sample) {
             sample.file("server"), SETTINGS + "snapshots: {interval: 2 s, keep-count: 1}")) {
       Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
     }
-    // Only the logs and the recovery record in its shards describe this object.
-    try (var store = sample.startServer()) {
+    // Only the logs and the recovery records in their shards describe these objects.
+    try (var store = TestStore.startWithShortStripes(sample.file("server"), SETTINGS)) {
       var requests = new TextRequests(store.endpoint());
-      var _ = requests.sendAll(Stream.of("PUT /plain/late " + "late ".repeat(9_000)));
-      contents.responses().putAll(requests.sendAll(Stream.of("GET /plain/late")));
+      var _ =
+          requests.sendAll(
+              Stream.of(
+                  "PUT /plain/late " + "late ".repeat(9_000),
+                  "PUT /plain/late-pack " + "uploaded as a pack ".repeat(10_000)));
+      assertThat(store.pages().metric("ninebark_stripes_packed_bytes_total"))
+          .isGreaterThan(ShortStripes.STRIPE_BYTES);
+      contents
+          .responses()
+          .putAll(requests.sendAll(Stream.of("GET /plain/late", "GET /plain/late-pack")));
       backUp(data);
     }
     sample.download();
     contents.write(sample.file("server.json"));
+  }
+
+  private void writeHeldServer() throws Exception {
+    try (var _ = sample.startHeldServer()) {
+      sample.restoreBackup(sample.file("held"));
+    }
+  }
+
+  /** Each machine stores an object: the first as a single server, and the second as a member. */
+  private void writeMachines() throws Exception {
+    try (var machines = sample.machines()) {
+      machines.start("a", Map.of());
+      try (var s3 = machines.client("a")) {
+        s3.createBucket(r -> r.bucket("plain"));
+        s3.putObject(r -> r.bucket("plain").key("a"), RequestBody.fromString(SampleContents.PART));
+      }
+      machines.joinSecond();
+      try (var s3 = machines.client("b")) {
+        s3.putObject(r -> r.bucket("plain").key("b"), RequestBody.fromString(SampleContents.PART));
+      }
+    }
   }
 
   private void backUp(String data) {

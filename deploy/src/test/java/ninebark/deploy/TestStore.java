@@ -16,6 +16,8 @@ import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.config.ShortStripes;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.client.ClientKey;
 import ninebark.metadata.fixture.Splitter;
@@ -105,11 +107,26 @@ public final class TestStore implements AutoCloseable {
       var cluster = new TestCluster(data, yaml, environment, TestCluster.portsOf(data), clock);
       return new TestStore(cluster.gateway, Optional.of(cluster));
     }
+    return start(configure(data, yaml), environment, clock);
+  }
+
+  private static TestStore start(
+      NinebarkConfig config, Map<String, String> environment, InstantSource clock)
+      throws Exception {
+    return new TestStore(
+        Store.start(config, environment, clock, TestStore::fail), Optional.empty());
+  }
+
+  /** Starts a single server with {@link ShortStripes}. */
+  static TestStore startWithShortStripes(Path data, String yaml) throws Exception {
+    return start(ShortStripes.in(configure(data, yaml)), KEYS, InstantSource.system());
+  }
+
+  private static NinebarkConfig configure(Path data, String yaml) throws Exception {
     var file = data.resolveSibling(data.getFileName() + ".yaml");
     Files.writeString(
         file, "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s".formatted(data, yaml));
-    return new TestStore(
-        Store.start(ConfigFile.read(file), environment, clock, TestStore::fail), Optional.empty());
+    return ConfigFile.read(file);
   }
 
   /**
