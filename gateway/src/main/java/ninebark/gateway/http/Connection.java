@@ -96,6 +96,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private BodyFraming framing = BodyFraming.none();
   private boolean continuePending;
   private boolean inputClosed;
+  private boolean isAboveLimit;
   private long discardedBytes;
   private OutputProgress lastProgress = new OutputProgress(0, 0);
 
@@ -130,16 +131,26 @@ final class Connection extends ChannelInboundHandlerAdapter {
     becomeIdle();
     switch (server.admit(this)) {
       case ADMITTED -> arm(config.keepAliveTimeout().toNanos());
-      case REJECTED ->
-          reject(
-              server
-                  .service()
-                  .reject(
-                      Rejection.TOO_MANY_CONNECTIONS,
-                      "There are too many connections to this server."));
+      case REJECTED -> {
+        isAboveLimit = true;
+        if (server.isEncrypted()) {
+          // The client can read an error only after the handshake, so its request is awaited.
+          arm(config.internal().lingerTimeout().toNanos());
+        } else {
+          rejectAboveLimit();
+        }
+      }
       case CLOSED -> ctx.close();
     }
     updateReading();
+  }
+
+  private void rejectAboveLimit() {
+    reject(
+        server
+            .service()
+            .reject(
+                Rejection.TOO_MANY_CONNECTIONS, "There are too many connections to this server."));
   }
 
   @Override
@@ -218,6 +229,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var bytes = (ByteBuf) message;
     memory.transferred(bytes.readableBytes());
+    if (isAboveLimit && state != State.LINGERING) {
+      rejectAboveLimit();
+    }
     if (state == State.LINGERING) {
       discardedBytes += bytes.readableBytes();
       bytes.release();

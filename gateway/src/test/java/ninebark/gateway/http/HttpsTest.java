@@ -47,14 +47,6 @@ class HttpsTest {
   /** No test here is about timeouts, so none may expire on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final HttpConfig PATIENT =
-      new HttpConfig(
-          HttpConfig.DEFAULT.maxConnections(),
-          TIMEOUT,
-          TIMEOUT,
-          List.of(),
-          new HttpConfig.Internal(TIMEOUT, TIMEOUT, TIMEOUT));
-
   static {
     new Random(1).nextBytes(BODY);
   }
@@ -79,11 +71,16 @@ class HttpsTest {
     // Tests change the first one.
     files = new ServerCertificates.PemFiles(copy(first.certificate()), copy(first.key()));
     certificates = ServerCertificates.open(List.of(files, second));
+    startServer(HttpConfig.DEFAULT.maxConnections());
+  }
+
+  private void startServer(int maxConnections) throws IOException {
+    var timeouts = new HttpConfig.Internal(TIMEOUT, TIMEOUT, TIMEOUT);
     server =
         HttpServer.start(
             "test",
             InetSocketAddress.createUnresolved("127.0.0.1", 0),
-            PATIENT,
+            new HttpConfig(maxConnections, TIMEOUT, TIMEOUT, List.of(), timeouts),
             new ClientMemory(16 << 20),
             Optional.of(certificates),
             new HttpService() {
@@ -265,6 +262,21 @@ class HttpsTest {
     hello.put(new byte[] {1, 0, 0, 41, 3, 2}).put(new byte[32]).put((byte) 0);
     hello.putShort((short) 2).putShort((short) 0xC009).put(new byte[] {1, 0});
     return hello.array();
+  }
+
+  @Test
+  void a_connection_above_the_limit_gets_its_error_inside_tls() throws Exception {
+    stop();
+    startServer(1);
+    try (var busy = connect("store.example")) {
+      var head = "PUT / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n";
+      busy.getOutputStream().write(ascii(head));
+      assertThat(busy.getInputStream().readNBytes(12)).isEqualTo(ascii("HTTP/1.1 100"));
+
+      try (var surplus = connect("store.example")) {
+        assertThat(get(surplus)).startsWith(ascii("HTTP/1.1 503"));
+      }
+    }
   }
 
   @Test
