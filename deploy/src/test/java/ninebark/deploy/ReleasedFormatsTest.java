@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.Folders;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * Opens the stores that each release has written, and compares all their contents. If this fails, a
@@ -149,16 +149,20 @@ class ReleasedFormatsTest {
     sample.unpack(ReleaseSample.archiveOf(release));
     try (var machines = sample.machines()) {
       machines.startBoth();
-      for (var name : List.of("a", "b")) {
-        try (var s3 = machines.client(name)) {
-          s3.putObject(
-              r -> r.bucket("plain").key("new"), RequestBody.fromString(SampleContents.PART));
-          assertThat(List.of("a", "b", "new"))
-              .map(key -> s3.getObjectAsBytes(r -> r.bucket("plain").key(key)).asUtf8String())
-              .containsOnly(SampleContents.PART);
-        }
+      try (var first = machines.client("a");
+          var second = machines.client("b")) {
+        assertThat(read(first, "b")).isEqualTo(SampleContents.PART);
+        assertThat(read(second, "a")).isEqualTo(SampleContents.PART);
+
+        var text = "written by a later release ".repeat(1_000);
+        second.putObject(r -> r.bucket("plain").key("new"), RequestBody.fromString(text));
+        assertThat(read(first, "new")).isEqualTo(text);
       }
     }
+  }
+
+  private static String read(S3Client s3, String key) {
+    return s3.getObjectAsBytes(r -> r.bucket("plain").key(key)).asUtf8String();
   }
 
   @ParameterizedTest

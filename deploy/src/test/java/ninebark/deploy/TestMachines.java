@@ -5,11 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -70,15 +73,24 @@ final class TestMachines implements AutoCloseable {
 
   /** Starts the members "a" and "b" at the same time, because each waits for the other. */
   void startBoth() throws Exception {
-    var second =
-        new FutureTask<Void>(
-            () -> {
-              start("b", Map.of());
-              return null;
-            });
-    Thread.ofPlatform().daemon().start(second);
-    start("a", Map.of());
-    second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    try (var threads = Executors.newCachedThreadPool()) {
+      var starts = new ExecutorCompletionService<Void>(threads);
+      for (var name : List.of("a", "b")) {
+        var _ =
+            starts.submit(
+                () -> {
+                  start(name, Map.of());
+                  return null;
+                });
+      }
+      try {
+        starts.take().get();
+        starts.take().get();
+      } finally {
+        // If one start has failed, the other would wait for ever.
+        threads.shutdownNow();
+      }
+    }
   }
 
   String nextAddress() throws Exception {
