@@ -28,7 +28,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # The image takes its C libraries from this system. The tests need the rights to create namespaces.
     container: {image: "debian:12", options: --privileged}
-    timeout-minutes: 90
+    timeout-minutes: 180
     permissions: {contents: read}
     steps:
       - name: Install the tools
