@@ -126,7 +126,7 @@ class ReleasedFormatsTest {
     assertServerHas(contents);
   }
 
-  /** If an upgrade ended the hold, lifecycle rules would delete data that nobody has looked at. */
+  /** If an upgrade ended the hold, lifecycle rules could delete data before it was inspected. */
   @ParameterizedTest
   @MethodSource(ReleaseSample.SINCE_0_2_0)
   void a_restored_server_stays_on_hold_until_it_is_resumed(String release) throws Exception {

@@ -32,7 +32,7 @@ final class TlsDetector extends ByteToMessageDecoder {
   private static final String TEXT = "This port serves HTTPS. Use https://.";
 
   /**
-   * Tells the {@link Connection} to send this response and to discard all further input. If it were
+   * Makes the {@link Connection} send this response and discard all further input. If it were
    * closed at once, a client that is still sending its body would get a reset instead.
    */
   record PlainRequest(String response) {}
