@@ -262,7 +262,10 @@ final class StatusReport {
                     ? work.rebalancing() ? "starting" : "idle"
                     : Amounts.count(work.movingGroups(), "placement group") + " moving",
                 work.oldestUnverified()
-                    .map(at -> "all data was verified in the last " + Amounts.span(at, status.at()))
+                    .map(
+                        at ->
+                            "all data was written or verified in the last "
+                                + Amounts.span(at, status.at()))
                     .orElse("nothing to verify"),
                 workers(work.workers()))
         + work.abandonedUploads()
