@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
-import ninebark.deploy.setup.config.ShortStripes;
 import ninebark.gateway.client.S3Client;
 import ninebark.metadata.ClosedGroups;
 import ninebark.metadata.Command;
@@ -27,6 +26,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 /** Fills a {@link ReleaseSample} with each kind of version, setting, identity and row. */
 record SampleWriter(ReleaseSample sample) {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final int SHORT_STRIPE_BYTES = 128 << 10;
 
   /** Nothing listens at the destination, so that events stay in their feed. */
   private static final String SETTINGS =
@@ -75,7 +75,7 @@ record SampleWriter(ReleaseSample sample) {
       Await.await(TIMEOUT, () -> store.pages().metric("ninebark_index_snapshots_taken_total") > 0);
     }
     // Only the logs and the recovery records in their shards describe these objects.
-    try (var store = TestStore.startWithShortStripes(sample.file("server"), SETTINGS)) {
+    try (var store = startWithShortStripes()) {
       var requests = new TextRequests(store.endpoint());
       var _ =
           requests.sendAll(
@@ -83,7 +83,7 @@ record SampleWriter(ReleaseSample sample) {
                   "PUT /plain/late " + "late ".repeat(9_000),
                   "PUT /plain/late-pack " + "uploaded as a pack ".repeat(10_000)));
       assertThat(store.pages().metric("ninebark_stripes_packed_bytes_total"))
-          .isGreaterThan(ShortStripes.STRIPE_BYTES);
+          .isGreaterThan(SHORT_STRIPE_BYTES);
       contents
           .responses()
           .putAll(requests.sendAll(Stream.of("GET /plain/late", "GET /plain/late-pack")));
@@ -91,6 +91,16 @@ record SampleWriter(ReleaseSample sample) {
     }
     sample.download();
     contents.write(sample.file("server.json"));
+  }
+
+  /** Starts the server so that a small upload is already written as a pack. */
+  private TestStore startWithShortStripes() throws Exception {
+    var config = TestStore.configure(sample.file("server"), SETTINGS);
+    config = InternalSettings.with(config, "stripes.packMemoryBytes", Optional.of(256L << 20));
+    config =
+        InternalSettings.with(config, "stripes.internal.smallStripeBytes", SHORT_STRIPE_BYTES / 2);
+    return TestStore.start(
+        InternalSettings.with(config, "stripes.internal.stripeBytes", SHORT_STRIPE_BYTES));
   }
 
   private void writeHeldServer() throws Exception {

@@ -205,7 +205,7 @@ class ScrubIT {
       Files.move(disks.get(i), aside.resolve("disk-" + i));
     }
     // The consistency check leaves out young stripes, so only the repair queue knows of them.
-    try (var store = StoreProcess.start(data, options("start-delay: 1 d"));
+    try (var store = ServerWithoutHandoff.start(data);
         var s3 = store.client()) {
       fill(s3, 0, 20);
       assertThat(store.metric("ninebark_stripes_degraded_total")).isPositive();

@@ -238,7 +238,7 @@ public final class StoreProcess implements AutoCloseable {
   }
 
   /** Returns the JVM and the flags that the launcher uses for all commands. */
-  private static List<String> flags() {
+  static List<String> flags() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "--enable-native-access=ALL-UNNAMED",

@@ -17,7 +17,6 @@ import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.config.ShortStripes;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.client.ClientKey;
 import ninebark.metadata.fixture.Splitter;
@@ -117,12 +116,12 @@ public final class TestStore implements AutoCloseable {
         Store.start(config, environment, clock, TestStore::fail), Optional.empty());
   }
 
-  /** Starts a single server with {@link ShortStripes}. */
-  static TestStore startWithShortStripes(Path data, String yaml) throws Exception {
-    return start(ShortStripes.in(configure(data, yaml)), KEYS, InstantSource.system());
+  /** Starts a single server, whose configuration may have other {@link InternalSettings}. */
+  static TestStore start(NinebarkConfig config) throws Exception {
+    return start(config, KEYS, InstantSource.system());
   }
 
-  private static NinebarkConfig configure(Path data, String yaml) throws Exception {
+  static NinebarkConfig configure(Path data, String yaml) throws Exception {
     var file = data.resolveSibling(data.getFileName() + ".yaml");
     Files.writeString(
         file, "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s".formatted(data, yaml));
