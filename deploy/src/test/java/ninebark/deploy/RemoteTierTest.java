@@ -116,6 +116,11 @@ class RemoteTierTest {
 
   private void offload(String... keys) throws Exception {
     tiers.succeed("add", "COLD", "--to", url);
+    offloadToKnownTier(keys);
+  }
+
+  /** Does not repeat 'tier add', which cancels a running round and leaves its packs as garbage. */
+  private void offloadToKnownTier(String... keys) throws Exception {
     Stream.of(keys).forEach(key -> put(key, "COLD"));
     tiers.await("waitingBytes", 0);
   }
@@ -531,7 +536,7 @@ class RemoteTierTest {
     var data = tiers.data();
     copyData(".old");
     start("first", YAML);
-    offload("later");
+    offloadToKnownTier("later");
     stop();
     Folders.delete(data);
     Files.move(Path.of(data + ".old"), data);
@@ -570,12 +575,13 @@ class RemoteTierTest {
     assertThat(restore("--from", url, "--key", key, "--tier", "COLD", "--take-over"))
         .startsWith("0 ");
     tiers.resumeAfterRestore();
-    offload("new");
+    offloadToKnownTier("new");
     tiers.succeed("check", "COLD", "--all");
     assertHas("early", "early");
     assertThat(stored().stream().mapToLong(S3Object::size).sum())
         .as("nothing is uploaded again")
         .isLessThan(4 * LENGTH);
+    tiers.succeed("add", "COLD", "--to", url);
     stop();
     start("first", YAML);
     awaitListed("another store has taken over");
