@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 
-/** Changes the sizes and times of a configuration for which its file has no keys. */
+/**
+ * Lets a test change settings that have no key in the configuration file, such as the length of a
+ * stripe.
+ */
 final class InternalSettings {
   private InternalSettings() {}
 

@@ -1,7 +1,6 @@
 package ninebark.deploy;
 
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -18,14 +17,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ninebark.deploy.process.Store;
-import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.storagenode.fixture.Waiting;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Equal machines in this process. Each has a name, which is also that of its data folder. */
+/**
+ * The machines of a cluster, each with all roles, which run in the process of a test. Each has a
+ * name, which is also that of its data folder.
+ */
 final class TestMachines implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
@@ -106,16 +107,11 @@ final class TestMachines implements AutoCloseable {
 
   /** Only the first server gets the keys of the root account; the others must receive them. */
   void start(String name, Map<String, String> options) throws Exception {
-    var file =
-        Files.writeString(
-            folder.resolve(name + ".yaml"),
-            "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s"
-                .formatted(
-                    folder.resolve(name), TestStore.FEW_DISKS + settings.getOrDefault(name, "")));
+    var yaml = TestStore.FEW_DISKS + settings.getOrDefault(name, "");
     running.put(
         name,
         Store.start(
-            ConfigFile.read(file),
+            TestStore.configure(folder.resolve(name), yaml),
             new Store.Growing(JoinOptions.read(options), restart::countDown),
             name.equals("a") ? TestStore.KEYS : Map.of(),
             InstantSource.system(),

@@ -32,8 +32,9 @@ final class TlsDetector extends ByteToMessageDecoder {
   private static final String TEXT = "This port serves HTTPS. Use https://.";
 
   /**
-   * Makes the {@link Connection} send this response and discard all further input. If it were
-   * closed at once, a client that is still sending its body would get a reset instead.
+   * Makes the {@link Connection} send this response and discard all further input. If the
+   * connection were closed at once, a client that is still sending its body would get a reset
+   * instead.
    */
   record PlainRequest(String response) {}
 
