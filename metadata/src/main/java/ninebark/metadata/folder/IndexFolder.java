@@ -24,7 +24,8 @@ import ninebark.storagenode.file.Folders;
  * probe       without content: written to see whether the device responds
  * installed   text: "ninebark-index-installed 1", "term N", "index N", crc32c: once the rows have
  *             reached this position, the log may lack all entries up to it
- * hard-state, checkpoints/, incoming/, rows.new/, resync, joined, partitions/, started-partitions/
+ * hard-state, checkpoints/, incoming/, rows.new/, resync, joined, newcomer, partitions/,
+ * started-partitions/
  *             only of replicas with a network: see {@link ninebark.metadata.raft}
  * </pre>
  */

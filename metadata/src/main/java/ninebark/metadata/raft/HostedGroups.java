@@ -1,8 +1,10 @@
 package ninebark.metadata.raft;
 
+import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import ninebark.metadata.folder.IndexFolder;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
@@ -13,14 +15,22 @@ import org.apache.ratis.statemachine.StateMachine;
  * They share its port and its connections. Threads: safe.
  */
 final class HostedGroups implements StateMachine.Registry {
-  private record Group(HardState hardState, RatisStateMachine stateMachine, Votes votes) {}
+  private record Group(
+      HardState hardState,
+      RatisStateMachine stateMachine,
+      Votes votes,
+      IncomingSnapshots snapshots) {}
 
   private final Map<RaftGroupId, Group> groups = new ConcurrentHashMap<>();
   private final Set<RaftGroupId> serving = ConcurrentHashMap.newKeySet();
 
   /** Adds a group before Ratis creates its replica. */
-  void add(RaftGroupId id, HardState hardState, RatisStateMachine stateMachine) {
-    groups.put(id, new Group(hardState, stateMachine, new Votes()));
+  void add(RaftGroupId id, IndexFolder folder, HardState hardState, RatisStateMachine stateMachine)
+      throws IOException {
+    groups.put(
+        id,
+        new Group(
+            hardState, stateMachine, new Votes(folder, hardState), IncomingSnapshots.open(folder)));
   }
 
   /** Lets the requests of other replicas reach a group that has started. */
@@ -68,6 +78,11 @@ final class HostedGroups implements StateMachine.Registry {
   /** Returns the votes that a request concerns, or fails like {@link #hardState}. */
   Votes votes(RaftRpcRequestProto request) throws ServerNotReadyException {
     return served(request).votes;
+  }
+
+  /** Returns the receiver of a snapshot, or fails like {@link #hardState}. */
+  IncomingSnapshots snapshots(RaftRpcRequestProto request) throws ServerNotReadyException {
+    return served(request).snapshots;
   }
 
   private Group served(RaftRpcRequestProto request) throws ServerNotReadyException {

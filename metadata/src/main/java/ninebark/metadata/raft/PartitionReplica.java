@@ -265,6 +265,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
         try (var folder = IndexFolder.open(path, server.id(), group)) {
           ReplicaResync.join(folder, standing, true);
         }
+      } else {
+        ReplicaResync.begin(path);
       }
     } catch (IOException failure) {
       throw new IOException(
@@ -272,7 +274,6 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
               .formatted(Failures.describe(failure)),
           failure);
     }
-    ReplicaResync.begin(path);
     LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);
     state = isMember ? State.EMPTIED : State.RESYNCING;

@@ -77,6 +77,9 @@ final class RaftReplica implements AutoCloseable {
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
   private static final long SNAPSHOT_SECONDS = 60;
+  private static final int SNAPSHOT_CHUNK_BYTES = 8 << 20;
+  private static final int SNAPSHOT_CHUNKS_IN_FLIGHT = 2;
+  private static final Duration SNAPSHOT_CHUNK_TIMEOUT = Duration.ofSeconds(4);
 
   /**
    * The rows are flushed in this interval, if there were at least {@link #FLUSH_ENTRIES}. After a
@@ -155,7 +158,7 @@ final class RaftReplica implements AutoCloseable {
     var peerId = RaftPeerId.valueOf(replicaMembership.replicaId());
     var service = new ReplicaService();
     var groups = new HostedGroups();
-    groups.add(groupId, hardState, stateMachine);
+    groups.add(groupId, folder, hardState, stateMachine);
     groups.serve(groupId);
     RaftGroup group;
     Parameters parameters;
@@ -249,7 +252,7 @@ final class RaftReplica implements AutoCloseable {
         membership instanceof ReplicaMembership.InitialMember(var founders, var _, var _)
             ? founders.raftGroup()
             : RaftGroup.valueOf(id);
-    groups.add(id, hardState, stateMachine);
+    groups.add(id, folder, hardState, stateMachine);
     synchronized (server) {
       // Ratis reads these properties when it starts the new group.
       var properties = server.getProperties();
@@ -335,9 +338,7 @@ final class RaftReplica implements AutoCloseable {
     RaftConfigKeys.Rpc.setType(properties, new SyncedGrpc());
     GrpcConfigKeys.Server.setHost(properties, self.host());
     GrpcConfigKeys.Server.setPort(properties, self.port());
-    // Ratis waits eight times as long for a replica that goes offline while it receives a snapshot.
-    GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
-        properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
+    configureSnapshotTransfers(properties);
     setElectionTimeouts(properties, true);
     // The server reads this once, for votes.
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ElectionTimeouts.LONGEST);
@@ -361,6 +362,21 @@ final class RaftReplica implements AutoCloseable {
     // entries that it needs to take over.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(
         properties, "1ms,10, 100ms," + Integer.MAX_VALUE);
+  }
+
+  /**
+   * A transfer begins again unless the chunks in flight are acknowledged within the sum of their
+   * timeouts. That sum must be short, because a leader waits as long for a replica that went
+   * offline. With Ratis' default of 128 MiB in flight, a slow or busy replica would never get its
+   * snapshot.
+   */
+  private static void configureSnapshotTransfers(RaftProperties properties) {
+    RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
+        properties, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(
+        properties, SNAPSHOT_CHUNKS_IN_FLIGHT);
+    GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
+        properties, millis(SNAPSHOT_CHUNK_TIMEOUT.toMillis()));
   }
 
   /**

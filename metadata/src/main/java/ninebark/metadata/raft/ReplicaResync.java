@@ -2,12 +2,14 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.file.Folders;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * Resyncs a replica with damaged or lost files from the other replicas.
@@ -18,18 +20,27 @@ import ninebark.storagenode.file.Folders;
  * the group committed after the resync began.
  *
  * <p>A replica without files cannot know whether it had some. So it asks the group before it
- * starts, see {@link #join}.
+ * starts, see {@link #join}. If it is no member then, it may vote for some candidates before it has
+ * caught up, see {@link #isNewcomerTo}.
  *
  * <pre>
  * joined    text: "ninebark-joined 1", "index N", crc32c: the folder was empty at this log index
+ * newcomer  text: "ninebark-newcomer 1", "term N", "index N", crc32c: the replica was no member at
+ *           this position, and has lost no entry since. It is optional, and 0.1.0 ignores it
  * resync    text: "ninebark-resync 1", crc32c: exists from the decision to resync until the end
  * </pre>
  */
 final class ReplicaResync {
   private static final int VERSION = 1;
   private static final Pattern JOINED = Pattern.compile("ninebark-joined 1\nindex (\\d{1,18})\n");
+  private static final Pattern NEWCOMER =
+      Pattern.compile("ninebark-newcomer 1\nterm (\\d{1,18})\nindex (\\d{1,18})\n");
 
   private ReplicaResync() {}
+
+  private static Path newcomer(Path path) {
+    return path.resolve("newcomer");
+  }
 
   private static Path marker(Path path) {
     return path.resolve("resync");
@@ -42,6 +53,7 @@ final class ReplicaResync {
 
   /** Marks the replica's files as damaged; the next start deletes them. */
   static void begin(Path path) throws IOException {
+    Files.deleteIfExists(newcomer(path));
     ChecksummedText.write(marker(path), "ninebark-resync " + VERSION + "\n");
   }
 
@@ -61,6 +73,29 @@ final class ReplicaResync {
     ChecksummedText.write(
         folder.path().resolve("joined"),
         "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
+    if (!standing.isMember()) {
+      ChecksummedText.write(
+          newcomer(folder.path()),
+          "ninebark-newcomer %d\nterm %d\nindex %d\n"
+              .formatted(VERSION, standing.term(), standing.logIndex()));
+    }
+  }
+
+  /**
+   * Returns true if this replica joined as a new member, and a candidate's log has all that was
+   * committed before. The candidate then lacks nothing that an earlier replica with this id has
+   * acknowledged, so it does not matter what that replica knew.
+   */
+  static boolean isNewcomerTo(IndexFolder folder, TermIndex lastOfCandidate) throws IOException {
+    try {
+      var lines = ChecksummedText.read(newcomer(folder.path()), VERSION, NEWCOMER);
+      var joined =
+          TermIndex.valueOf(Long.parseLong(lines.group(1)), Long.parseLong(lines.group(2)));
+      return lastOfCandidate.compareTo(joined) >= 0;
+    } catch (NoSuchFileException | DamagedIndexException _) {
+      // It is always safe to refuse a vote.
+      return false;
+    }
   }
 
   /** Returns true if an earlier replica with this id may have applied this entry. */

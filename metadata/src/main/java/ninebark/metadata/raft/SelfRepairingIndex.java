@@ -171,13 +171,13 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         }
         LOG.error("this replica of the index is damaged", damage);
         awaitHealthyMajority(opening.replicaMembership, damage);
-        ReplicaResync.begin(opening.path);
       }
     } else {
       awaitHealthyMajority(
           opening.replicaMembership,
           new DamagedIndexException("the replica was found damaged before"));
     }
+    ReplicaResync.begin(opening.path);
     LOG.warn("index replica in {}: resyncing from the other replicas", opening.path);
     return opening.open(true);
   }

@@ -18,7 +18,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
@@ -28,8 +27,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with three changes, and with {@link Votes}. Ratis creates it from this
- * class's name.
+ * Ratis' gRPC transport with three changes, and with {@link Votes} and {@link IncomingSnapshots}.
+ * Ratis creates it from this class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
  * vote for itself is saved when it becomes the leader, see {@link
@@ -97,16 +96,17 @@ public final class SyncedGrpc implements RpcType {
     private Object invoke(RaftServer server, Method method, Object[] arguments) throws Throwable {
       return switch (arguments == null ? null : arguments[0]) {
         case AppendEntriesRequestProto received -> {
-          var request = limitCommit(received);
-          var hardState = groups.hardState(request.getServerRequest());
+          var hardState = groups.hardState(received.getServerRequest());
+          var request = Votes.deferCandidacy(server, limitCommit(received));
           boolean isHeartbeat = request.getEntriesCount() == 0;
           var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
           yield response.thenApply(reply -> saveTermOf(reply, hardState));
         }
-        case RequestVoteRequestProto request -> vote(server, request);
+        case RequestVoteRequestProto request ->
+            groups.votes(request.getServerRequest()).request(server, request);
         case InstallSnapshotRequestProto request -> {
           var hardState = groups.hardState(request.getServerRequest());
-          var reply = server.installSnapshot(request);
+          var reply = groups.snapshots(request.getServerRequest()).receive(server, request);
           hardState.saveTerm(reply.getTerm());
           forgetAppend(request.getServerRequest());
           yield reply;
@@ -133,23 +133,6 @@ public final class SyncedGrpc implements RpcType {
       return request.hasPreviousLog() || request.getLeaderCommit() <= last
           ? request
           : request.toBuilder().setLeaderCommit(last).build();
-    }
-
-    private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request)
-        throws IOException {
-      var hardState = groups.hardState(request.getServerRequest());
-      // A founder that starts late looks like one that lost its folder. Ratis ignores
-      // such votes, but only if the candidate knows of committed entries, which a crash erases.
-      if (!hardState.knowsTerm() && request.getCandidateLastEntry().getTerm() > 0) {
-        throw new ServerNotReadyException(server.getId() + ": does not vote without a log");
-      }
-      var reply = groups.votes(request.getServerRequest()).request(server, request);
-      if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
-        hardState.save();
-      } else {
-        hardState.saveTerm(reply.getTerm());
-      }
-      return hardState.mayVote() ? reply : refused(reply);
     }
 
     private synchronized CompletableFuture<AppendEntriesReplyProto> append(
@@ -179,12 +162,6 @@ public final class SyncedGrpc implements RpcType {
       } catch (IOException refused) {
         return CompletableFuture.failedFuture(refused);
       }
-    }
-
-    private static RequestVoteReplyProto refused(RequestVoteReplyProto reply) {
-      return reply.toBuilder()
-          .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
-          .build();
     }
 
     private static AppendEntriesReplyProto saveTermOf(

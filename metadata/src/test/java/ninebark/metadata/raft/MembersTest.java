@@ -19,10 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Index;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Pace;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +50,7 @@ class MembersTest {
   private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
 
   /** Name of Ratis' hook between the appending of received entries and the reply to the leader. */
-  private static final String ENTRIES_APPENDED = "RaftServerImpl.appendEntries.logComplete";
+  static final String ENTRIES_APPENDED = "RaftServerImpl.appendEntries.logComplete";
 
   @TempDir Path folder;
 
@@ -124,8 +127,34 @@ class MembersTest {
     return members.list().stream().map(IndexMembers.Member::id).sorted().toList();
   }
 
-  @Test
-  void a_replica_behind_the_purged_log_receives_a_snapshot() throws Exception {
+  private enum Transfer {
+    FAST,
+    /** Eight chunks together take longer than the leader waits for the response to one. */
+    SLOW,
+    INTERRUPTED_ONCE
+  }
+
+  private static void disturbSnapshots(Transfer transfer) {
+    var wasInterrupted = new AtomicBoolean();
+    CodeInjectionForTesting.put(
+        INSTALL_SNAPSHOT,
+        (_, _, arguments) -> {
+          int chunk =
+              ((InstallSnapshotRequestProto) arguments[0]).getSnapshotChunk().getRequestIndex();
+          if (transfer == Transfer.SLOW && chunk < 8) {
+            Pace.pause(Duration.ofMillis(1500));
+          } else if (transfer == Transfer.INTERRUPTED_ONCE
+              && chunk == 2
+              && !wasInterrupted.getAndSet(true)) {
+            throw new IllegalStateException("the test interrupts this transfer");
+          }
+          return true;
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_replica_behind_the_purged_log_receives_a_snapshot(Transfer transfer) throws Exception {
     try (var group = new TestGroup(folder, 3, SMALL);
         var remote = group.connect()) {
       group.startAll();
@@ -140,9 +169,15 @@ class MembersTest {
           awaitPurgedLog(remote, bucket, group.folderOf(peer.id()), group.folderOf(behind));
         }
       }
-      group.start(behind);
-      group.commonHash();
+      disturbSnapshots(transfer);
+      try {
+        group.start(behind);
+        group.commonHash();
+      } finally {
+        CodeInjectionForTesting.remove(INSTALL_SNAPSHOT);
+      }
       assertThat(group.folderOf(behind).resolve("installed")).exists();
+      assertThat(group.folderOf(behind).resolve("incoming")).isEmptyDirectory();
       // The rows from the snapshot and the later log entries must survive a restart.
       fill(remote, bucket, "later", 10);
       group.commonHash();

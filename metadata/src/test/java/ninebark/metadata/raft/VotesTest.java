@@ -9,16 +9,16 @@ import java.util.List;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("gate")
 class VotesTest {
-  private final Votes votes = new Votes();
-
   @TempDir private Path folder;
 
   @Test
@@ -101,16 +101,23 @@ class VotesTest {
     }
   }
 
-  private boolean getsVote(TestGroup group, String candidate, long term, long lastEntryTerm)
+  private static boolean getsVote(TestGroup group, String candidate, long term, long lastEntryTerm)
+      throws IOException {
+    return getsVote(group.replica("r1"), candidate, term, TermIndex.valueOf(lastEntryTerm, 1));
+  }
+
+  static boolean getsVote(RaftIndex voter, String candidate, long term, TermIndex lastEntry)
       throws IOException {
     var request = RequestVoteRequestProto.newBuilder().setCandidateTerm(term);
-    request.getCandidateLastEntryBuilder().setTerm(lastEntryTerm).setIndex(1);
+    request.setCandidateLastEntry(lastEntry.toProto());
     request
         .getServerRequestBuilder()
         .setRequestorId(RaftPeerId.valueOf(candidate).toByteString())
         .getRaftGroupIdBuilder()
-        .setId(group.group.raftId().toByteString());
-    var replica = RatisFields.get(group.replica("r1"), "replica");
+        .setId(RaftGroupId.valueOf(voter.group()).toByteString());
+    var replica = RatisFields.get(voter, "replica");
+    var votes =
+        ((HostedGroups) RatisFields.get(replica, "groups")).votes(request.getServerRequest());
     var server = (RaftServer) RatisFields.get(replica, "server");
     return votes.request(server, request.build()).getServerReply().getSuccess();
   }
