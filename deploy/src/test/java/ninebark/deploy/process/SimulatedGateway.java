@@ -526,6 +526,15 @@ public final class SimulatedGateway {
         !keys.isEmpty() && keys.get(random.nextInt(keys.size())) instanceof Listing.Entry.Key found
             ? found.key()
             : "key-" + random.nextInt(10);
+    return split(bucket, key);
+  }
+
+  /** Splits the index at a key of an existing bucket. Returns false if that is refused. */
+  public boolean split(String bucket, String key) throws IOException {
+    return split(index.findBucket(bucket).orElseThrow().id(), key);
+  }
+
+  private boolean split(BucketId bucket, String key) throws IOException {
     var from = new KeyPosition(bucket, new ObjectKey(key));
     var servers = List.of(new Partition.Replica("server", "host", 1, "az"));
     return index.submit(new Command.SplitPartition(from, UUID.randomUUID(), servers))

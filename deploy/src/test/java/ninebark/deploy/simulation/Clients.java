@@ -48,6 +48,9 @@ final class Clients {
   /** Objects that never change, from which others are copied. */
   private static final int SOURCES = 4;
 
+  /** The keys of the sources begin with this, and sort after those of their copies. */
+  static final String SOURCE_PREFIX = "source-";
+
   private static final Pattern LISTED =
       Pattern.compile("<Key>([^<]*)</Key>.*?<ETag>(?:&quot;|\")([^<&\"]*)(?:&quot;|\")</ETag>");
 
@@ -245,7 +248,7 @@ final class Clients {
   void createSources() throws InterruptedException {
     var session = new Session();
     for (int number = 0; number < SOURCES; number++) {
-      var key = "source-" + number;
+      var key = SOURCE_PREFIX + number;
       histories.put(key, new KeyHistory());
       var body = newBody();
       var write = new Step.Write(lastValue);
@@ -434,7 +437,7 @@ final class Clients {
       case DELETE_SEVERAL -> deleteSeveral(session, new TreeSet<>(List.of(key, key(random))));
       case UPLOAD -> upload(session, key, random);
       case COPY -> {
-        var source = "source-" + random.nextInt(SOURCES);
+        var source = SOURCE_PREFIX + random.nextInt(SOURCES);
         long called = now();
         var found = session.send("HEAD", source, Headers.EMPTY, new byte[0]);
         long value = found.status() == 200 ? value(found.headers().first("etag").orElseThrow()) : 0;

@@ -63,6 +63,12 @@ final class World {
   /** One in so many clusters begins at the first feature level, and is upgraded amid the faults. */
   private static final int UPGRADED_PART = 4;
 
+  /**
+   * One in so many clusters begins with a split between copies and their sources, whose partitions
+   * then share stripes. A random split falls there too rarely.
+   */
+  private static final int SHARING_PART = 6;
+
   final Scheduler scheduler;
   final Random random;
 
@@ -95,6 +101,8 @@ final class World {
   private Optional<String> lastProblem = Optional.empty();
   private final Faults faults;
   private final boolean isUpgraded;
+
+  private final boolean beginsWithSplit;
   private final int featureLevel = Integer.getInteger("ninebark.level", Ledger.LEVEL);
 
   /**
@@ -105,6 +113,7 @@ final class World {
     // The first numbers of neighbouring seeds would be similar.
     random = new Random(new SplittableRandom(seed).nextLong());
     isUpgraded = featureLevel > 1 && Math.floorMod(seed, UPGRADED_PART) == UPGRADED_PART - 1;
+    beginsWithSplit = seed % SHARING_PART == 0 && !without.contains(Faults.Kind.SPLIT);
     calmness = 1 << random.nextInt(MAX_CALMNESS_BITS);
     scheduler = new Scheduler(random, calmness <= MAX_BUSY_CALMNESS);
     network = new Network(scheduler);
@@ -183,6 +192,9 @@ final class World {
               raiseFeatureLevel(site);
             }
           });
+    }
+    if (beginsWithSplit) {
+      askGateway(first, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX));
     }
     faults.begin();
     run(busyTime.multipliedBy(calmness));
