@@ -8,6 +8,7 @@ import ninebark.metadata.folder.IndexFolder;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
@@ -83,6 +84,12 @@ final class HostedGroups implements StateMachine.Registry {
   /** Returns the receiver of a snapshot, or fails like {@link #hardState}. */
   IncomingSnapshots snapshots(RaftRpcRequestProto request) throws ServerNotReadyException {
     return served(request).snapshots;
+  }
+
+  /** Returns the replica in Ratis that a request concerns. */
+  static RaftServer.Division division(RaftServer server, RaftRpcRequestProto request)
+      throws IOException {
+    return server.getDivision(RaftGroupId.valueOf(request.getRaftGroupId().getId()));
   }
 
   private Group served(RaftRpcRequestProto request) throws ServerNotReadyException {

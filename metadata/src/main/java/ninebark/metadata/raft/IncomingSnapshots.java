@@ -1,13 +1,11 @@
 package ninebark.metadata.raft;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -37,29 +35,20 @@ final class IncomingSnapshots {
   synchronized InstallSnapshotReplyProto receive(
       RaftServer server, InstallSnapshotRequestProto request) throws IOException {
     var chunk = request.getSnapshotChunk();
-    boolean isFirst = chunk.getRequestIndex() == 0;
-    if (!isFirst && !chunk.getRequestId().equals(transfer)) {
+    long term =
+        HostedGroups.division(server, request.getServerRequest()).getInfo().getCurrentTerm();
+    if (request.getLeaderTerm() < term) {
+      // Ratis refuses a deposed leader, which must not end the transfer of its successor.
+      return server.installSnapshot(request);
+    }
+    if (chunk.getRequestIndex() == 0) {
+      transfer = chunk.getRequestId();
+      Folders.delete(folder);
+    } else if (!chunk.getRequestId().equals(transfer)) {
       throw new IOException(
           "%s: the transfer %s of a snapshot has ended, so it must begin again"
               .formatted(server.getId(), chunk.getRequestId()));
     }
-    var reply = server.installSnapshot(request);
-    if (isFirst && reply.getResult() != InstallSnapshotResult.NOT_LEADER) {
-      transfer = chunk.getRequestId();
-      deleteOtherTransfers();
-    }
-    return reply;
-  }
-
-  private void deleteOtherTransfers() throws IOException {
-    if (Files.isDirectory(folder)) {
-      try (var transfers = Files.newDirectoryStream(folder)) {
-        for (var each : transfers) {
-          if (!each.getFileName().toString().endsWith(transfer)) {
-            Folders.delete(each);
-          }
-        }
-      }
-    }
+    return server.installSnapshot(request);
   }
 }

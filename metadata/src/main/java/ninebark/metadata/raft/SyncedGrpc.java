@@ -15,6 +15,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -24,10 +25,11 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with three changes, and with {@link Votes} and {@link IncomingSnapshots}.
+ * Ratis' gRPC transport with four changes, and with {@link Votes} and {@link IncomingSnapshots}.
  * Ratis creates it from this class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
@@ -37,6 +39,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Entries are appended only after those of the previous request are synced. A leader resends
  * entries whose acknowledgement is late, together with newer ones. Ratis would acknowledge the
  * resent request when the first one is complete, although the log lacks the newer entries.
+ *
+ * <p>Entries are acknowledged only if the leader's term is still the current one afterwards. Ratis
+ * checks the term and appends in two steps. In between, the replica could vote for a candidate that
+ * lacks the entries, while its acknowledgement would let the old leader commit them.
  *
  * <p>A request without a previous entry commits only the entries that it contains. Ratis would
  * commit one more, which the leader may have replaced. The replica would then refuse all further
@@ -158,10 +164,34 @@ public final class SyncedGrpc implements RpcType {
     private static CompletableFuture<AppendEntriesReplyProto> appendNow(
         RaftServer server, AppendEntriesRequestProto request) {
       try {
-        return server.appendEntriesAsync(request);
+        var replica = HostedGroups.division(server, request.getServerRequest());
+        return server
+            .appendEntriesAsync(request)
+            .thenApply(reply -> refuseIfDeposed(request, reply, replica));
       } catch (IOException refused) {
         return CompletableFuture.failedFuture(refused);
       }
+    }
+
+    private static AppendEntriesReplyProto refuseIfDeposed(
+        AppendEntriesRequestProto request,
+        AppendEntriesReplyProto reply,
+        RaftServer.Division replica) {
+      long term;
+      // A vote holds this lock from its comparison of the logs until it has raised the term.
+      synchronized (replica) {
+        term = replica.getInfo().getCurrentTerm();
+      }
+      if (term <= request.getLeaderTerm()) {
+        return reply;
+      }
+      var refusal =
+          reply.toBuilder()
+              .setResult(AppendResult.NOT_LEADER)
+              .setTerm(term)
+              .setMatchIndex(RaftLog.INVALID_LOG_INDEX);
+      refusal.getServerReplyBuilder().setSuccess(false);
+      return refusal.build();
     }
 
     private static AppendEntriesReplyProto saveTermOf(

@@ -2,14 +2,13 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.metadata.folder.IndexFolder;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.RaftServer;
@@ -42,7 +41,7 @@ final class Votes {
   /** Keeps a new member initializing, and so without election timeouts, until its log names it. */
   static AppendEntriesRequestProto deferCandidacy(
       RaftServer server, AppendEntriesRequestProto request) throws IOException {
-    var replica = division(server, request.getServerRequest());
+    var replica = HostedGroups.division(server, request.getServerRequest());
     return isInitializing(replica) && !isMember(replica, replica.getId())
         ? request.toBuilder().setInitializing(true).build()
         : request;
@@ -71,10 +70,10 @@ final class Votes {
   private RequestVoteReplyProto decide(RaftServer server, RequestVoteRequestProto request)
       throws IOException {
     var header = request.getServerRequest();
-    var voter = division(server, header);
+    var voter = HostedGroups.division(server, header);
     // Ratis changes the term and the role of a replica under this lock.
     synchronized (voter) {
-      if (isInitializing(voter)) {
+      if (isInitializing(voter) && hasLoadedState(voter)) {
         return requestWhileInitializing(voter, request);
       }
     }
@@ -144,13 +143,12 @@ final class Votes {
     return ReplicaResync.isNewcomerTo(folder, TermIndex.valueOf(request.getCandidateLastEntry()));
   }
 
-  private static RaftServer.Division division(RaftServer server, RaftRpcRequestProto request)
-      throws IOException {
-    return server.getDivision(RaftGroupId.valueOf(request.getRaftGroupId().getId()));
-  }
-
   private static boolean isInitializing(RaftServer.Division replica) {
     return replica.getInfo().getLifeCycleState() == LifeCycle.State.STARTING;
+  }
+
+  private static boolean hasLoadedState(RaftServer.Division replica) {
+    return ((AtomicBoolean) RatisFields.get(replica, "startComplete")).get();
   }
 
   /** Returns true if the log of a replica names this member. */

@@ -177,7 +177,9 @@ class MembersTest {
         CodeInjectionForTesting.remove(INSTALL_SNAPSHOT);
       }
       assertThat(group.folderOf(behind).resolve("installed")).exists();
-      assertThat(group.folderOf(behind).resolve("incoming")).isEmptyDirectory();
+      assertThat(TestGroup.files(group.folderOf(behind), "snapshot-*"))
+          .as("left by transfers")
+          .isEmpty();
       // The rows from the snapshot and the later log entries must survive a restart.
       fill(remote, bucket, "later", 10);
       group.commonHash();

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -19,10 +20,12 @@ import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -128,6 +131,36 @@ class RepeatedEntriesTest {
           .as("a heartbeat after the acknowledged entry " + (next + 1))
           .isEqualTo(AppendResult.SUCCESS);
     }
+  }
+
+  /** The vote may have compared the logs before the entry was appended. */
+  @Test
+  void a_replica_that_votes_while_it_appends_an_entry_does_not_acknowledge_it() throws Exception {
+    var leader = new Stream(channel, group.group);
+    leader.send(-1, 0);
+    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+    var appending = new CompletableFuture<Void>();
+    var voted = new CompletableFuture<Boolean>();
+    CodeInjectionForTesting.put(
+        MembersTest.ENTRIES_APPENDED,
+        (_, _, _) -> {
+          appending.complete(null);
+          return voted.join();
+        });
+    try {
+      leader.send(0, 1);
+      appending.get(1, TimeUnit.MINUTES);
+      assertThat(
+              VotesTest.getsVote(group.replica("r1"), "r3", TERM + 1, TermIndex.valueOf(TERM, 1)))
+          .isTrue();
+    } finally {
+      CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
+      voted.complete(true);
+    }
+
+    var reply = leader.reply();
+    assertThat(reply.getResult()).isEqualTo(AppendResult.NOT_LEADER);
+    assertThat(reply.getTerm()).isEqualTo(TERM + 1);
   }
 
   @Test
