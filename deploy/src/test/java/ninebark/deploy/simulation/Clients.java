@@ -45,6 +45,9 @@ final class Clients {
   /** More than a gateway keeps in memory while the disks are slow. */
   private static final int LARGE_BYTES = 5_000_000;
 
+  /** More than the index stores inline. */
+  private static final int STRIPED_BYTES = 20_000;
+
   /** Objects that never change, from which others are copied. */
   private static final int SOURCES = 4;
 
@@ -248,16 +251,37 @@ final class Clients {
   void createSources() throws InterruptedException {
     var session = new Session();
     for (int number = 0; number < SOURCES; number++) {
-      var key = SOURCE_PREFIX + number;
-      histories.put(key, new KeyHistory());
-      var body = newBody();
-      var write = new Step.Write(lastValue);
-      until(
-          () -> {
-            change(histories.get(key), write, () -> session.send("PUT", key, Headers.EMPTY, body));
-            return session.send("HEAD", key, Headers.EMPTY, new byte[0]);
-          });
+      create(session, SOURCE_PREFIX + number, Headers.EMPTY, newBody());
     }
+  }
+
+  /** Copies an object that lies in stripes, and deletes its only copy. The stripes must remain. */
+  void deleteOnlyCopy() throws InterruptedException {
+    var session = new Session();
+    var source = SOURCE_PREFIX + SOURCES;
+    var copy = "copy";
+    create(session, source, Headers.EMPTY, newBody(STRIPED_BYTES));
+    create(session, copy, copyOf(source), new byte[0]);
+    until(
+        () -> {
+          change(
+              histories.get(copy),
+              new Step.Delete(),
+              () -> session.send("DELETE", copy, Headers.EMPTY, new byte[0]));
+          return session.send("HEAD", source, Headers.EMPTY, new byte[0]);
+        });
+  }
+
+  /** Repeats a request that writes the last value to a new key, until the key exists. */
+  private void create(Session session, String key, Headers headers, byte[] body)
+      throws InterruptedException {
+    histories.put(key, new KeyHistory());
+    var write = new Step.Write(lastValue);
+    until(
+        () -> {
+          change(histories.get(key), write, () -> session.send("PUT", key, headers, body));
+          return session.send("HEAD", key, Headers.EMPTY, new byte[0]);
+        });
   }
 
   private void until(Request request) throws InterruptedException {
@@ -636,7 +660,11 @@ final class Clients {
 
   /** Returns a new body, which stands for the last value. */
   byte[] newBody() {
-    var body = body(++lastValue, length(scheduler.random()));
+    return newBody(length(scheduler.random()));
+  }
+
+  private byte[] newBody(int length) {
+    var body = body(++lastValue, length);
     values.put(md5(body), lastValue);
     return body;
   }

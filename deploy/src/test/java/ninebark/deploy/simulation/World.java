@@ -168,6 +168,12 @@ final class World {
           var _ =
               index.submit(new Command.SetQuota(limited.orElseThrow().id(), LimitedBucket.QUOTA));
           clients().createSources();
+          if (beginsWithSplit) {
+            var _ =
+                first.onGateway(
+                    clientHost, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX));
+            clients().deleteOnlyCopy();
+          }
           clients().startNotifications();
           if (isReplicated) {
             replicate(first, VersionKeeper.BUCKET, sites.getLast(), VersionKeeper.REPLICA);
@@ -192,9 +198,6 @@ final class World {
               raiseFeatureLevel(site);
             }
           });
-    }
-    if (beginsWithSplit) {
-      askGateway(first, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX));
     }
     faults.begin();
     run(busyTime.multipliedBy(calmness));
