@@ -52,6 +52,9 @@ final class World {
   /** Time until failed uploads count as such, and are found. */
   private static final Duration RECLAMATION = Duration.ofHours(8);
 
+  /** Longer than garbage waits until it is erased. Most simulations end sooner. */
+  private static final Duration GARBAGE_COLLECTION = Duration.ofMinutes(20);
+
   /** Time between two attempts of an operator. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -345,6 +348,10 @@ final class World {
       for (var site : sites) {
         await("the space of unreferenced stripes is free", RECLAMATION, () -> awaitSpace(site));
       }
+    }
+    if (ages || beginsWithSplit) {
+      run(GARBAGE_COLLECTION);
+      await("garbage collection has left all objects readable", RECOVERY, this::checkReadable);
     }
     sites.forEach(site -> site.index.logs().forEach(this::checkReplicas));
     if (featureLevel > 1 && first.servedTasks.isEmpty()) {
