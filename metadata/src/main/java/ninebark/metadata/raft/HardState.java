@@ -87,6 +87,11 @@ final class HardState {
     return savedTerm > 0;
   }
 
+  /** Returns true if this term or a later one is durable. */
+  boolean isSaved(long term) {
+    return savedTerm >= term;
+  }
+
   /**
    * Requires the log of a replica that has a hard state. The rows alone may look complete, because
    * they lack the newest entries anyway.
@@ -168,7 +173,7 @@ final class HardState {
    * sent.
    */
   void saveTerm(long term) throws IOException {
-    if (term > savedTerm) {
+    if (!isSaved(term)) {
       save();
     }
   }

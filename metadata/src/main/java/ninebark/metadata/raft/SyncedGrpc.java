@@ -18,6 +18,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -106,15 +107,18 @@ public final class SyncedGrpc implements RpcType {
           var request = Votes.deferCandidacy(server, limitCommit(received));
           boolean isHeartbeat = request.getEntriesCount() == 0;
           var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
-          yield response.thenApply(reply -> saveTermOf(reply, hardState));
+          yield response.thenApply(reply -> saveTermOf(request, reply, hardState));
         }
         case RequestVoteRequestProto request ->
             groups.votes(request.getServerRequest()).request(server, request);
         case InstallSnapshotRequestProto request -> {
           var hardState = groups.hardState(request.getServerRequest());
           var reply = groups.snapshots(request.getServerRequest()).receive(server, request);
-          hardState.saveTerm(reply.getTerm());
-          forgetAppend(request.getServerRequest());
+          hardState.saveTerm(Math.max(reply.getTerm(), request.getLeaderTerm()));
+          if (request.getSnapshotChunk().getDone()
+              && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            forgetAppend(request.getServerRequest());
+          }
           yield reply;
         }
         case StartLeaderElectionRequestProto request -> {
@@ -179,6 +183,7 @@ public final class SyncedGrpc implements RpcType {
         RaftServer.Division replica) {
       long term;
       // A vote holds this lock from its comparison of the logs until it has raised the term.
+      // Ratis waits for this thread when it closes a replica, but does not hold the lock then.
       synchronized (replica) {
         term = replica.getInfo().getCurrentTerm();
       }
@@ -195,9 +200,10 @@ public final class SyncedGrpc implements RpcType {
     }
 
     private static AppendEntriesReplyProto saveTermOf(
-        AppendEntriesReplyProto reply, HardState hardState) {
+        AppendEntriesRequestProto request, AppendEntriesReplyProto reply, HardState hardState) {
       try {
-        hardState.saveTerm(reply.getTerm());
+        // The first reply to a new leader still names the term before.
+        hardState.saveTerm(Math.max(reply.getTerm(), request.getLeaderTerm()));
         return reply;
       } catch (IOException e) {
         throw new UncheckedIOException(e);

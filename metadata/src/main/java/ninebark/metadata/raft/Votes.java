@@ -58,6 +58,8 @@ final class Votes {
     var reply = decide(server, request).toBuilder();
     if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
       hardState.save();
+      // The replica's own election may have overwritten the vote in Ratis' file with an older one.
+      reply.getServerReplyBuilder().setSuccess(hardState.isSaved(request.getCandidateTerm()));
     } else {
       hardState.saveTerm(reply.getTerm());
     }
@@ -71,7 +73,7 @@ final class Votes {
       throws IOException {
     var header = request.getServerRequest();
     var voter = HostedGroups.division(server, header);
-    // Ratis changes the term and the role of a replica under this lock.
+    // Ratis changes the term of an initializing replica only under this lock.
     synchronized (voter) {
       if (isInitializing(voter) && hasLoadedState(voter)) {
         return requestWhileInitializing(voter, request);

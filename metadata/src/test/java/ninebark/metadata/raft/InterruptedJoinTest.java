@@ -40,7 +40,7 @@ class InterruptedJoinTest {
   /** Longer than any election timeout of a replica that has just known a leader. */
   private static final Duration ELECTION_TIME = Duration.ofSeconds(3);
 
-  /** What the joiner receives once the leader has appended the entry that makes it a member. */
+  /** The messages that reach the joiner once the leader has appended the entry that adds it. */
   private enum Received {
     NOTHING,
     HEARTBEATS,

@@ -14,6 +14,8 @@ import ninebark.metadata.rows.EntryFormat;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -22,8 +24,10 @@ import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.apache.ratis.util.ProtoUtils;
@@ -38,6 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 class RepeatedEntriesTest {
   private static final int ROUNDS = 50;
   private static final long TERM = 1;
+
+  /** Name of Ratis' hook at the start of the thread that writes the log. */
+  private static final String LOG_WRITER = "SegmentedRaftLogWorker.runWorker";
 
   private TestGroup group;
   private ManagedChannel channel;
@@ -58,6 +65,13 @@ class RepeatedEntriesTest {
     group.close();
   }
 
+  private static RaftRpcRequestProto.Builder header(IndexGroup group) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(RaftPeerId.valueOf("r2").toByteString())
+        .setReplyId(RaftPeerId.valueOf("r1").toByteString())
+        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.raftId()));
+  }
+
   /** One stream of requests, as Ratis opens a new one when a response is late. */
   private static final class Stream implements StreamObserver<AppendEntriesReplyProto> {
     private final BlockingQueue<AppendEntriesReplyProto> replies = new LinkedBlockingQueue<>();
@@ -75,11 +89,7 @@ class RepeatedEntriesTest {
     void send(long previous, long... indexes) {
       var request =
           AppendEntriesRequestProto.newBuilder()
-              .setServerRequest(
-                  RaftRpcRequestProto.newBuilder()
-                      .setRequestorId(RaftPeerId.valueOf("r2").toByteString())
-                      .setReplyId(RaftPeerId.valueOf("r1").toByteString())
-                      .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group.raftId())))
+              .setServerRequest(header(group))
               .setLeaderTerm(term)
               .setLeaderCommit(committed)
               .addAllEntries(LongStream.of(indexes).mapToObj(Stream::entry).toList());
@@ -176,5 +186,88 @@ class RepeatedEntriesTest {
     assertThat(leader.reply().getFollowerCommit()).isEqualTo(-1);
     leader.send(-1, 0);
     assertThat(leader.reply().getFollowerCommit()).isZero();
+  }
+
+  @Test
+  void the_term_of_a_new_leader_is_durable_before_its_first_entry_is_acknowledged()
+      throws Exception {
+    var leader = new Stream(channel, group.group);
+    leader.send(-1, 0);
+    var _ = leader.reply();
+
+    leader.term = 7;
+    leader.send(0, 1);
+
+    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(group.folderOf("r1").resolve("hard-state")).content().contains("term 7\n");
+  }
+
+  @Test
+  void the_snapshot_of_a_deposed_leader_does_not_change_the_members() throws Exception {
+    var leader = new Stream(channel, group.group);
+    leader.term++;
+    leader.send(-1, 0);
+    var _ = leader.reply();
+
+    sendChunkOfDeposedLeader();
+
+    assertThat(group.replica("r1").peers()).hasSize(3);
+  }
+
+  @Test
+  void a_refused_snapshot_does_not_let_a_resent_entry_overtake_its_sync() throws Exception {
+    group.stop("r1");
+    var drive = new CompletableFuture<Boolean>();
+    var appended = new CompletableFuture<Void>();
+    CodeInjectionForTesting.put(LOG_WRITER, (_, _, _) -> drive.join());
+    CodeInjectionForTesting.put(MembersTest.ENTRIES_APPENDED, (_, _, _) -> appended.complete(null));
+    try {
+      group.start("r1");
+      var first = new Stream(channel, group.group);
+      var second = new Stream(channel, group.group);
+      first.term++;
+      second.term++;
+      first.send(-1, 0);
+      appended.get(1, TimeUnit.MINUTES);
+      sendChunkOfDeposedLeader();
+
+      second.send(-1, 0);
+
+      // A slow machine can only miss a fault.
+      assertThat(second.replies.poll(2, TimeUnit.SECONDS)).isNull();
+      drive.complete(true);
+      assertThat(second.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+    } finally {
+      drive.complete(true);
+      CodeInjectionForTesting.remove(LOG_WRITER);
+      CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
+    }
+  }
+
+  /** Sends the first chunk of a snapshot from the time when the group had only two members. */
+  private void sendChunkOfDeposedLeader() {
+    var request =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(header(group.group))
+            .setLeaderTerm(TERM);
+    request
+        .getSnapshotChunkBuilder()
+        .setRequestId("old")
+        .setTermIndex(TermIndex.valueOf(TERM, 0).toProto());
+    var members =
+        request
+            .getLastRaftConfigurationLogEntryProtoBuilder()
+            .setTerm(TERM)
+            .getConfigurationEntryBuilder();
+    for (var peer : group.group.peers().subList(0, 2)) {
+      members.addPeers(IndexGroup.raftPeer(peer).getRaftPeerProto());
+    }
+    var reply =
+        ClientCalls.blockingUnaryCall(
+            channel,
+            RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(),
+            CallOptions.DEFAULT.withDeadlineAfter(1, TimeUnit.MINUTES),
+            request.build());
+    assertThat(reply.getResult()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
   }
 }
