@@ -255,13 +255,17 @@ final class Clients {
     }
   }
 
-  /** Copies an object that lies in stripes, and deletes its only copy. The stripes must remain. */
-  void deleteOnlyCopy() throws InterruptedException {
+  /**
+   * Copies an object that lies in stripes, and deletes its only copy after a split between the two.
+   * The stripes must remain. A copy that is made after the split would not share them.
+   */
+  void deleteOnlyCopyAfter(Network.Action split) throws IOException, InterruptedException {
     var session = new Session();
     var source = SOURCE_PREFIX + SOURCES;
     var copy = "copy";
     create(session, source, Headers.EMPTY, newBody(STRIPED_BYTES));
     create(session, copy, copyOf(source), new byte[0]);
+    split.run();
     until(
         () -> {
           change(

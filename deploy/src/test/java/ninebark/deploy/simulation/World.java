@@ -172,10 +172,7 @@ final class World {
               index.submit(new Command.SetQuota(limited.orElseThrow().id(), LimitedBucket.QUOTA));
           clients().createSources();
           if (beginsWithSplit) {
-            var _ =
-                first.onGateway(
-                    clientHost, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX));
-            clients().deleteOnlyCopy();
+            clients().deleteOnlyCopyAfter(this::splitBeforeSources);
           }
           clients().startNotifications();
           if (isReplicated) {
@@ -204,6 +201,13 @@ final class World {
     }
     faults.begin();
     run(busyTime.multipliedBy(calmness));
+  }
+
+  private void splitBeforeSources() throws IOException {
+    if (!first.onGateway(
+        clientHost, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX))) {
+      throw new IllegalStateException("the first split of the index was refused");
+    }
   }
 
   /** Lets a cluster use all features. Without that, its gateways would do all the work. */
