@@ -55,6 +55,9 @@ final class World {
   /** Longer than garbage waits until it is erased. Most simulations end sooner. */
   private static final Duration GARBAGE_COLLECTION = Duration.ofMinutes(20);
 
+  /** Time in which the halves of a nearly empty index drop each other's rows after a split. */
+  private static final Duration TRIM = Duration.ofMinutes(2);
+
   /** Time between two attempts of an operator. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -65,12 +68,6 @@ final class World {
 
   /** One in so many clusters begins at the first feature level, and is upgraded amid the faults. */
   private static final int UPGRADED_PART = 4;
-
-  /**
-   * One in so many clusters begins with a split between copies and their sources, whose partitions
-   * then share stripes. A random split falls there too rarely.
-   */
-  private static final int SHARING_PART = 6;
 
   final Scheduler scheduler;
   final Random random;
@@ -104,8 +101,6 @@ final class World {
   private Optional<String> lastProblem = Optional.empty();
   private final Faults faults;
   private final boolean isUpgraded;
-
-  private final boolean beginsWithSplit;
   private final int featureLevel = Integer.getInteger("ninebark.level", Ledger.LEVEL);
 
   /**
@@ -116,7 +111,6 @@ final class World {
     // The first numbers of neighbouring seeds would be similar.
     random = new Random(new SplittableRandom(seed).nextLong());
     isUpgraded = featureLevel > 1 && Math.floorMod(seed, UPGRADED_PART) == UPGRADED_PART - 1;
-    beginsWithSplit = seed % SHARING_PART == 0 && !without.contains(Faults.Kind.SPLIT);
     calmness = 1 << random.nextInt(MAX_CALMNESS_BITS);
     scheduler = new Scheduler(random, calmness <= MAX_BUSY_CALMNESS);
     network = new Network(scheduler);
@@ -171,7 +165,7 @@ final class World {
           var _ =
               index.submit(new Command.SetQuota(limited.orElseThrow().id(), LimitedBucket.QUOTA));
           clients().createSources();
-          if (beginsWithSplit) {
+          if (beginsWithSplit()) {
             clients().deleteOnlyCopyAfter(this::splitBeforeSources);
           }
           clients().startNotifications();
@@ -203,11 +197,23 @@ final class World {
     run(busyTime.multipliedBy(calmness));
   }
 
-  private void splitBeforeSources() throws IOException {
+  /**
+   * Returns true if the index is first split between a copy and its source, so that two partitions
+   * share stripes. Random splits do that too rarely, and packs or merges would end the sharing.
+   */
+  private boolean beginsWithSplit() {
+    var kinds = faults.kinds();
+    return kinds.contains(Faults.Kind.SPLIT)
+        && !kinds.contains(Faults.Kind.PACKING)
+        && !kinds.contains(Faults.Kind.MERGE);
+  }
+
+  private void splitBeforeSources() throws IOException, InterruptedException {
     if (!first.onGateway(
         clientHost, gateway -> gateway.split(Clients.BUCKET, Clients.SOURCE_PREFIX))) {
       throw new IllegalStateException("the first split of the index was refused");
     }
+    Thread.sleep(TRIM);
   }
 
   /** Lets a cluster use all features. Without that, its gateways would do all the work. */
@@ -353,7 +359,7 @@ final class World {
         await("the space of unreferenced stripes is free", RECLAMATION, () -> awaitSpace(site));
       }
     }
-    if (ages || beginsWithSplit) {
+    if (ages || beginsWithSplit() || faults.kinds().contains(Faults.Kind.PACKING)) {
       run(GARBAGE_COLLECTION);
       await("garbage collection has left all objects readable", RECOVERY, this::checkReadable);
     }
