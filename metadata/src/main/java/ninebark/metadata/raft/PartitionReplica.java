@@ -254,6 +254,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       handOver(index.get());
     }
     boolean isMember;
+    var standing = Optional.<IndexMembers.Standing>empty();
     try (var members = server.connect(group)) {
       isMember = members.list().stream().anyMatch(each -> each.id().equals(server.id()));
       if (isMember) {
@@ -261,18 +262,20 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       }
       if (index.isEmpty() && !IndexFolder.hasLog(path)) {
         // It may have lost its hard state, too.
-        var standing = members.standing(server.id(), server.options().clock());
-        try (var folder = IndexFolder.open(path, server.id(), group)) {
-          ReplicaResync.join(folder, standing, true);
-        }
-      } else {
-        ReplicaResync.begin(path);
+        standing = Optional.of(members.standing(server.id(), server.options().clock()));
       }
     } catch (IOException failure) {
       throw new IOException(
           "cannot resync this replica yet: %s. Start the other replicas of its partition; if they are lost, run 'ninebark recover index'"
               .formatted(Failures.describe(failure)),
           failure);
+    }
+    if (standing.isPresent()) {
+      try (var folder = IndexFolder.open(path, server.id(), group)) {
+        ReplicaResync.join(folder, standing.get(), true);
+      }
+    } else {
+      ReplicaResync.begin(path);
     }
     LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);

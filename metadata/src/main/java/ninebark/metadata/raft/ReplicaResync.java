@@ -51,10 +51,18 @@ final class ReplicaResync {
     return Files.exists(marker(path));
   }
 
-  /** Marks the replica's files as damaged; the next start deletes them. */
+  /**
+   * Marks the replica's files as damaged; the next start deletes them. The replica then loses its
+   * entries, so it no longer counts as a newcomer. That is why an interrupted resync calls this
+   * method again, which needs no free space on the drive.
+   */
   static void begin(Path path) throws IOException {
     Files.deleteIfExists(newcomer(path));
-    ChecksummedText.write(marker(path), "ninebark-resync " + VERSION + "\n");
+    if (isPending(path)) {
+      Folders.sync(path);
+    } else {
+      ChecksummedText.write(marker(path), "ninebark-resync " + VERSION + "\n");
+    }
   }
 
   /**

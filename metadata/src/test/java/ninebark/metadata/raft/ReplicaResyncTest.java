@@ -1,0 +1,35 @@
+package ninebark.metadata.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+import ninebark.metadata.folder.IndexFolder;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReplicaResyncTest {
+  @TempDir private Path path;
+
+  /** The drive may be full, and get its space back only when the resync deletes the old rows. */
+  @Test
+  void an_interrupted_resync_begins_again_without_a_new_file_and_withdraws_the_early_vote()
+      throws IOException {
+    var joined = TermIndex.valueOf(5, 100);
+    try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
+      ReplicaResync.join(
+          folder, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()), true);
+      assertThat(ReplicaResync.isNewcomerTo(folder, joined)).isTrue();
+      // A folder with the name of the temporary file makes each write of the marker fail.
+      Files.createDirectory(path.resolve("resync.new"));
+
+      ReplicaResync.begin(path);
+
+      assertThat(ReplicaResync.isPending(path)).isTrue();
+      assertThat(ReplicaResync.isNewcomerTo(folder, joined)).isFalse();
+    }
+  }
+}
