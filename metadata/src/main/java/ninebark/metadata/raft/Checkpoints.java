@@ -76,7 +76,10 @@ final class Checkpoints implements StateMachineStorage {
     }
   }
 
-  /** Returns the snapshot at this position; its files are listed when Ratis begins to send it. */
+  /**
+   * Returns the snapshot at this position. Ratis 3.3.0 lists its files before each chunk that it
+   * sends, which renews the retention, so a transfer may take longer than {@link #RETENTION}.
+   */
   SnapshotInfo at(AppliedPosition position) {
     return new CheckpointInfo(position);
   }
