@@ -266,13 +266,33 @@ final class Clients {
     create(session, source, Headers.EMPTY, newBody(STRIPED_BYTES));
     create(session, copy, copyOf(source), new byte[0]);
     split.run();
+    deleteBeside(session, copy, source);
+  }
+
+  /**
+   * Creates two neighbouring objects, and deletes one of them after both have moved into a pack.
+   * The pack must remain. Random faults create this case too rarely.
+   */
+  void deleteOneNeighbourAfter(Network.Action packing) throws IOException, InterruptedException {
+    var session = new Session();
+    var deleted = "packed-1";
+    var kept = "packed-2";
+    create(session, deleted, Headers.EMPTY, newBody(STRIPED_BYTES));
+    create(session, kept, Headers.EMPTY, newBody(STRIPED_BYTES));
+    packing.run();
+    deleteBeside(new Session(), deleted, kept);
+  }
+
+  /** Deletes one key, and repeats that until another key is confirmed to exist. */
+  private void deleteBeside(Session session, String deleted, String kept)
+      throws InterruptedException {
     until(
         () -> {
           change(
-              histories.get(copy),
+              histories.get(deleted),
               new Step.Delete(),
-              () -> session.send("DELETE", copy, Headers.EMPTY, new byte[0]));
-          return session.send("HEAD", source, Headers.EMPTY, new byte[0]);
+              () -> session.send("DELETE", deleted, Headers.EMPTY, new byte[0]));
+          return session.send("HEAD", kept, Headers.EMPTY, new byte[0]);
         });
   }
 

@@ -58,6 +58,9 @@ final class World {
   /** Time in which the halves of a nearly empty index drop each other's rows after a split. */
   private static final Duration TRIM = Duration.ofMinutes(2);
 
+  /** Time in which a cluster without faults moves all its objects into packs. */
+  private static final Duration PACKING = Duration.ofMinutes(3);
+
   /** Time between two attempts of an operator. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -359,7 +362,14 @@ final class World {
         await("the space of unreferenced stripes is free", RECLAMATION, () -> awaitSpace(site));
       }
     }
-    if (ages || beginsWithSplit() || faults.kinds().contains(Faults.Kind.PACKING)) {
+    boolean packs = faults.kinds().contains(Faults.Kind.PACKING);
+    if (packs) {
+      await(
+          "a member of a pack is deleted",
+          RECOVERY,
+          () -> clients().deleteOneNeighbourAfter(this::packAllObjects));
+    }
+    if (ages || beginsWithSplit() || packs) {
       run(GARBAGE_COLLECTION);
       await("garbage collection has left all objects readable", RECOVERY, this::checkReadable);
     }
@@ -367,6 +377,13 @@ final class World {
     if (featureLevel > 1 && first.servedTasks.isEmpty()) {
       throw new IllegalStateException("no storage node has run a task, so none was tested");
     }
+  }
+
+  private void packAllObjects() throws InterruptedException {
+    // A re-encoding covers only the versions that were created before it began.
+    Thread.sleep(CALM);
+    pack(first);
+    Thread.sleep(PACKING);
   }
 
   private void startBusyClients() {
