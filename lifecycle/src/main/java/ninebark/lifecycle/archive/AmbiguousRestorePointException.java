@@ -7,6 +7,7 @@ import java.util.List;
 public final class AmbiguousRestorePointException extends IOException {
   private static final long serialVersionUID = 1;
 
+  private final String reason;
   private final transient List<Candidate> candidates;
 
   /** A restore point, with the facts that help to decide. */
@@ -21,7 +22,13 @@ public final class AmbiguousRestorePointException extends IOException {
     super(
         reason
             + ". Choose one of the restore points above with --restore-point. If yours is not among them, 'ninebark archive restore-points' lists all");
+    this.reason = reason;
     this.candidates = List.copyOf(candidates);
+  }
+
+  /** Returns why the operator must choose, without the advice on how to do that. */
+  public String reason() {
+    return reason;
   }
 
   public List<Candidate> candidates() {
