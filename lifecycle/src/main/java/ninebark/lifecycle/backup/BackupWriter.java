@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
@@ -27,6 +28,10 @@ import ninebark.storagenode.provider.Provider;
  * sent}, so that a loss or a second writer shows in the status at once. Of two writers, the one
  * that is behind stops. Before it does, it repeats its last manifest as a <i>notice</i>. That
  * starts a second chain, which the other writer reports, and which makes a restore ask.
+ *
+ * <p>Gateways of the same store are not second writers, but their rounds overlap when the
+ * background leader changes during a round. A round ends as soon as it finds that another has
+ * recorded a manifest since it began, so that the chain does not fork.
  *
  * <p>Threads: one.
  */
@@ -57,7 +62,10 @@ final class BackupWriter {
     try {
       return new Round(plan, before, now).write();
     } catch (IOException | RuntimeException failure) {
-      if (!Thread.currentThread().isInterrupted()) {
+      // If the record has changed, another gateway has newer knowledge of the backup.
+      if (!Thread.currentThread().isInterrupted()
+          && !(failure instanceof OvertakenException)
+          && state.written(plan).equals(before)) {
         state.save(
             before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));
       }
@@ -87,8 +95,11 @@ final class BackupWriter {
 
   /** Writes a successor of the manifest of the last round, with the same content. */
   void repeat(BackupPlan plan) throws IOException {
-    var before = state.written(plan);
     var next = manifests().repeat(manifests().head().orElseThrow().clock(), Optional.empty());
+    var before = state.written(plan);
+    if (before.head().filter(next.time()::isBefore).isPresent()) {
+      throw new OvertakenException();
+    }
     state.save(
         new BackupState.Written(
             before.url(),
@@ -104,6 +115,15 @@ final class BackupWriter {
     return writer.orElseThrow();
   }
 
+  /** Another gateway of this store has sent a manifest. That is no failure of the backup. */
+  private static final class OvertakenException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    OvertakenException() {
+      super("another gateway has continued the archive meanwhile, so this round is discarded");
+    }
+  }
+
   private final class Round {
     private final BackupPlan plan;
     private final BackupState.Written before;
@@ -113,14 +133,31 @@ final class BackupWriter {
     private final OwnChain chain;
     private final List<Instant> abandoned = new ArrayList<>();
 
+    /** The manifests that the index had when this round began, and those that it has recorded. */
+    private final Set<Instant> knownManifests = new HashSet<>();
+
     /** True if the provider returns the head, but release 0.1.0 has recorded no digest of it. */
     private boolean isHeadUnverifiable;
 
-    Round(BackupPlan plan, BackupState.Written before, Instant now) {
+    Round(BackupPlan plan, BackupState.Written before, Instant now) throws IOException {
       this.plan = plan;
       this.before = before;
       this.now = now;
       chain = new OwnChain(archive, state, plan, source.store());
+      state.sent(plan).manifests().forEach(link -> knownManifests.add(link.time()));
+    }
+
+    /**
+     * Ends this round if another gateway has sent a manifest since it began. This also follows the
+     * comparisons of a round, because the index remembers only the newest manifests of that
+     * gateway, so the older ones would look like those of a second writer.
+     */
+    private void requireNotOvertaken() throws IOException {
+      for (var link : state.sent(plan).manifests()) {
+        if (!knownManifests.contains(link.time())) {
+          throw new OvertakenException();
+        }
+      }
     }
 
     boolean write() throws IOException {
@@ -133,6 +170,7 @@ final class BackupWriter {
       var missing = head.isEmpty() ? lost : missingBefore(head.get());
       var headTime = head.map(StoredManifest::time).or(before::head);
       var others = chain.after(headTime, head.map(StoredManifest::keyVersion).orElse(0));
+      requireNotOvertaken();
       // A copy from before a rotation of the root key cannot read its successors.
       boolean isBehind =
           state.sent(plan).role() != Role.WRITER
@@ -174,6 +212,8 @@ final class BackupWriter {
             plan, new BackupState.LocksEnd(plan.lockedUntil(now).orElseThrow(), manifest.time()));
         state.setUnprotected(plan, false);
       }
+      // What follows would overwrite a newer head, and a loss or a rival that was recorded since.
+      requireNotOvertaken();
       if (!archive.isTier()) {
         state.setKeyVersion(plan, keyVersion);
       }
@@ -463,13 +503,18 @@ final class BackupWriter {
           Stream.concat(next.previous().stream(), abandoned.stream())
               .max(Comparator.naturalOrder());
       var others = chain.after(known, baseKey);
+      requireNotOvertaken();
       if (!others.successors().isEmpty()) {
         throw new IOException("another writer has just continued the archive");
       }
       noteRival(others.newest());
       if (plan.hasObjectLock()) {
         state.noteLock(plan, next, plan.lockedUntil(now).orElseThrow());
+        // That write may have waited for an election, which is when the background leader changes.
+        requireNotOvertaken();
       }
+      knownManifests.add(next.time());
+      next.previous().ifPresent(knownManifests::add);
       chain.record(next, abandoned);
     }
 
