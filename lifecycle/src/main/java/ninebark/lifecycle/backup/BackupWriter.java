@@ -30,8 +30,8 @@ import ninebark.storagenode.provider.Provider;
  * starts a second chain, which the other writer reports, and which makes a restore ask.
  *
  * <p>Gateways of the same store are not second writers, but their rounds overlap when the
- * background leader changes during a round. A round ends as soon as it finds that another has
- * recorded a manifest since it began, so that the chain does not fork.
+ * background leader changes during a round. A round ends as soon as it finds that another gateway
+ * has recorded a manifest since it began, so that the chain does not fork.
  *
  * <p>Threads: one.
  */
@@ -133,7 +133,9 @@ final class BackupWriter {
     private final OwnChain chain;
     private final List<Instant> abandoned = new ArrayList<>();
 
-    /** The manifests that the index had when this round began, and those that it has recorded. */
+    /**
+     * The manifests that the index had when this round began, and those that the round has added.
+     */
     private final Set<Instant> knownManifests = new HashSet<>();
 
     /** True if the provider returns the head, but release 0.1.0 has recorded no digest of it. */
@@ -148,9 +150,9 @@ final class BackupWriter {
     }
 
     /**
-     * Ends this round if another gateway has sent a manifest since it began. This also follows the
-     * comparisons of a round, because the index remembers only the newest manifests of that
-     * gateway, so the older ones would look like those of a second writer.
+     * Ends this round if another gateway has sent a manifest since it began. A round also calls
+     * this after it has listed the provider's manifests, because the index remembers only the
+     * newest manifests of that gateway, so the older ones would look like those of a second writer.
      */
     private void requireNotOvertaken() throws IOException {
       for (var link : state.sent(plan).manifests()) {
