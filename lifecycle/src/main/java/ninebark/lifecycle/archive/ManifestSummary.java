@@ -48,7 +48,7 @@ public record ManifestSummary(
   }
 
   /** Returns false at feature level 1. */
-  boolean hasLineage() {
+  public boolean hasLineage() {
     return folder.isPresent();
   }
 }

@@ -330,7 +330,11 @@ public final class Backup implements Worker.Owner, AutoCloseable {
             : Optional.<BackupPlan>empty();
     if (plan.isPresent() && BackupCheck.isDue(plan.get(), state, clock.instant())) {
       checkDueSince = checkDueSince.or(() -> Optional.of(clock.instant()));
-      check(plan.get(), false, new Transcript());
+      try {
+        check(plan.get(), false, new Transcript());
+      } catch (SupersededException _) {
+        // The first check of the new folder must not wait as it would after a failure.
+      }
     }
     checkDueSince = Optional.empty();
     return CHECK_POLL_INTERVAL;
@@ -356,9 +360,13 @@ public final class Backup implements Worker.Owner, AutoCloseable {
               new Connection(
                   plan.get().access(), provider, new BackupWriter(source, state, provider)));
     }
-    if (connection.orElseThrow().writer.write(plan.get(), clock.instant())) {
-      dueNanos = System.nanoTime();
-      return Duration.ZERO;
+    try {
+      if (connection.orElseThrow().writer.write(plan.get(), clock.instant())) {
+        dueNanos = System.nanoTime();
+        return Duration.ZERO;
+      }
+    } catch (SupersededException _) {
+      // The next poll finds out whether this gateway still leads, and which folder is in use.
     }
     return POLL_INTERVAL;
   }

@@ -29,6 +29,7 @@ import ninebark.lifecycle.archive.CatalogEntry.Member;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.ManifestListing;
+import ninebark.lifecycle.archive.ManifestSummary;
 import ninebark.lifecycle.archive.Manifests;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
@@ -143,7 +144,7 @@ final class BackupCheck {
       Transcript transcript,
       Instant now)
       throws IOException {
-    this.state = state;
+    this.state = state.guardedBy(() -> state.requireNotMovedFrom(plan));
     this.plan = plan;
     this.isRootKeySavedHere = isRootKeySavedHere;
     this.transcript = transcript;
@@ -390,6 +391,9 @@ final class BackupCheck {
         adopted.isPresent() && own.isPresent() && (kept.isIntact() || kept.addPacksOf(head.get()));
     boolean isOnlyWriter = own.isPresent() && checkWriters(chains, kept, sent);
     chains.refused().ifPresent(transcript::problem);
+    if (isOnlyWriter) {
+      noteFork(chains, kept);
+    }
     manifests
         .foreign()
         .tailMap(kept.oldest())
@@ -522,6 +526,25 @@ final class BackupCheck {
       transcript.problem(new SecondWriterException().getMessage());
     }
     return rivals.isEmpty() && sent.role() == BackupState.Role.WRITER;
+  }
+
+  /**
+   * Tells of a chain that this store has given up at feature level 1, where no manifest can say so.
+   * No data is at risk, but the operator should not first learn of it during a restore.
+   */
+  private void noteFork(Chains chains, KeptManifests kept) {
+    chains.found().stream()
+        .filter(chain -> !chain.isAbandoned() && !kept.ownChains().contains(chain))
+        .map(Chains.Chain::tip)
+        .filter(tip -> !tip.hasLineage())
+        .map(ManifestSummary::time)
+        .findFirst()
+        .or(chains::newestRetried)
+        .ifPresent(
+            time ->
+                transcript.note(
+                    "%s (%s) was replaced by another manifest, which the format of release 0.1.0 cannot record. No data is lost, but until that manifest is pruned, a restore asks which restore point is right."
+                        .formatted(ArchiveFormat.name(time), time)));
   }
 
   private void reportHidden(String name) {

@@ -28,9 +28,9 @@ import ninebark.storagenode.record.RecordCodec;
 
 /**
  * The state of the backup in the index, so that each gateway can show and continue it. Threads:
- * safe.
+ * safe if the guard is.
  */
-record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
+record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard guard) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
   private static final Row<Written> WRITTEN = Row.of("backup/written", Written.class);
   private static final Row<Checked> CHECKED = Row.of("backup/checked", Checked.class);
@@ -53,6 +53,15 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   private static final Row<String> ADOPTED = Row.of("backup/adopted", String.class);
   private static final Row<String> UNPROTECTED = Row.of("backup/unprotected", String.class);
   private static final Row<Damage> DAMAGE = Row.of("backup/damage", Damage.class);
+
+  /**
+   * Runs before each change of the state, and prevents the change by throwing. A round or a check
+   * can take hours, so it must not overwrite what newer work has recorded meanwhile. The guard and
+   * the change are two requests to the index, so they are not atomic.
+   */
+  interface Guard {
+    void check() throws IOException;
+  }
 
   /** The last chosen retention. It outlives the plan. */
   record Keep(String url, Duration time) {}
@@ -223,6 +232,30 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
 
   BackupState(Index index, DataCipher cipher) {
     this(index, cipher, Optional.empty());
+  }
+
+  BackupState(Index index, DataCipher cipher, Optional<String> tier) {
+    this(index, cipher, tier, () -> {});
+  }
+
+  BackupState guardedBy(Guard newGuard) {
+    return new BackupState(index, cipher, tier, newGuard);
+  }
+
+  /**
+   * Returns true if the store now backs up to another folder than this plan names. All folders
+   * share the rows for the last round, the last check and known damage, so work in an earlier
+   * folder would overwrite those of the new folder.
+   */
+  boolean hasMovedFrom(BackupPlan plan) throws IOException {
+    return tier.isEmpty()
+        && plan().filter(now -> !now.access().url().equals(plan.access().url())).isPresent();
+  }
+
+  void requireNotMovedFrom(BackupPlan plan) throws IOException {
+    if (hasMovedFrom(plan)) {
+      throw SupersededException.byAnotherFolder();
+    }
   }
 
   private String name(Row<?> row) {
@@ -547,6 +580,7 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
   }
 
   private void remove(Row<?> row) throws IOException {
+    guard.check();
     var _ = index.submit(new Command.SaveReport(new Report(name(row), "")));
   }
 
@@ -561,6 +595,7 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier) {
 
   private <T> void write(Row<T> row, T value) throws IOException {
     var text = Base64.getEncoder().encodeToString(row.format.seal(cipher, value));
+    guard.check();
     var _ = index.submit(new Command.SaveReport(new Report(name(row), text)));
   }
 }

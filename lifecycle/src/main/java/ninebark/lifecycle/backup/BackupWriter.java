@@ -30,8 +30,9 @@ import ninebark.storagenode.provider.Provider;
  * starts a second chain, which the other writer reports, and which makes a restore ask.
  *
  * <p>Gateways of the same store are not second writers, but their rounds overlap when the
- * background leader changes during a round. A round ends as soon as it finds that another gateway
- * has recorded a manifest since it began, so that the chain does not fork.
+ * background leader changes during a round. Before each change of the index, a round therefore
+ * checks that no other gateway has recorded a manifest since it began, and that the backup still
+ * uses its folder. Otherwise it ends, so that the chain does not fork and no newer result is lost.
  *
  * <p>Threads: one.
  */
@@ -40,7 +41,7 @@ final class BackupWriter {
   private static final int FULL_RUNS_PER_RETENTION = 4;
 
   private final ArchiveSource source;
-  private final BackupState state;
+  private final BackupState unguardedState;
   private final Provider provider;
   private Optional<ManifestWriter> writer = Optional.empty();
   private Optional<BackupState.Checked> appliedCheck = Optional.empty();
@@ -48,7 +49,7 @@ final class BackupWriter {
 
   BackupWriter(ArchiveSource source, BackupState state, Provider provider) {
     this.source = source;
-    this.state = state;
+    this.unguardedState = state;
     this.provider = provider;
   }
 
@@ -56,17 +57,19 @@ final class BackupWriter {
    * Writes a manifest if anything has changed. Returns true if more is waiting.
    *
    * @throws SecondWriterException if another writer has continued the archive
+   * @throws SupersededException if newer work of this store has replaced the round
    */
   boolean write(BackupPlan plan, Instant now) throws IOException {
-    var before = state.written(plan);
+    var before = unguardedState.written(plan);
     try {
       return new Round(plan, before, now).write();
     } catch (IOException | RuntimeException failure) {
       // If the record has changed, another gateway has newer knowledge of the backup.
       if (!Thread.currentThread().isInterrupted()
-          && !(failure instanceof OvertakenException)
-          && state.written(plan).equals(before)) {
-        state.save(
+          && !(failure instanceof SupersededException)
+          && !unguardedState.hasMovedFrom(plan)
+          && unguardedState.written(plan).equals(before)) {
+        unguardedState.save(
             before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));
       }
       throw failure;
@@ -75,7 +78,7 @@ final class BackupWriter {
 
   /** Leaves a notice if another writer has continued the archive, and writes nothing else. */
   void leaveIfBehind(BackupPlan plan, Instant now) throws IOException {
-    new Round(plan, state.written(plan), now).leaveIfBehind();
+    new Round(plan, unguardedState.written(plan), now).leaveIfBehind();
   }
 
   /**
@@ -83,12 +86,12 @@ final class BackupWriter {
    * had stopped writing. That can only be a copy of the server, so its take-over does not count.
    */
   boolean leaveIfWrittenAfter(BackupPlan plan, Instant newest, Instant now) throws IOException {
-    return new Round(plan, state.written(plan), now).leaveIfWrittenAfter(newest);
+    return new Round(plan, unguardedState.written(plan), now).leaveIfWrittenAfter(newest);
   }
 
   /** Repeats this store's newest manifest, if the provider has it, and archives no change. */
   void announce(BackupPlan plan, Instant now) throws IOException {
-    if (new Round(plan, state.written(plan), now).openHead()) {
+    if (new Round(plan, unguardedState.written(plan), now).openHead()) {
       repeat(plan);
     }
   }
@@ -96,11 +99,11 @@ final class BackupWriter {
   /** Writes a successor of the manifest of the last round, with the same content. */
   void repeat(BackupPlan plan) throws IOException {
     var next = manifests().repeat(manifests().head().orElseThrow().clock(), Optional.empty());
-    var before = state.written(plan);
+    var before = unguardedState.written(plan);
     if (before.head().filter(next.time()::isBefore).isPresent()) {
-      throw new OvertakenException();
+      throw SupersededException.byAnotherGateway();
     }
-    state.save(
+    unguardedState.save(
         new BackupState.Written(
             before.url(),
             Optional.of(next.time()),
@@ -115,16 +118,8 @@ final class BackupWriter {
     return writer.orElseThrow();
   }
 
-  /** Another gateway of this store has sent a manifest. That is no failure of the backup. */
-  private static final class OvertakenException extends IOException {
-    private static final long serialVersionUID = 1;
-
-    OvertakenException() {
-      super("another gateway has continued the archive meanwhile, so this round is discarded");
-    }
-  }
-
   private final class Round {
+    private final BackupState state = unguardedState.guardedBy(this::requireNotSuperseded);
     private final BackupPlan plan;
     private final BackupState.Written before;
     private final Instant now;
@@ -150,14 +145,16 @@ final class BackupWriter {
     }
 
     /**
-     * Ends this round if another gateway has sent a manifest since it began. A round also calls
-     * this after it has listed the provider's manifests, because the index remembers only the
-     * newest manifests of that gateway, so the older ones would look like those of a second writer.
+     * Ends this round if the backup has moved, or if another gateway has sent a manifest since the
+     * round began. Besides guarding the state, this follows each listing of the provider's
+     * manifests. The index remembers only the newest manifests of that gateway, so the older ones
+     * would look like those of a second writer.
      */
-    private void requireNotOvertaken() throws IOException {
+    private void requireNotSuperseded() throws IOException {
+      state.requireNotMovedFrom(plan);
       for (var link : state.sent(plan).manifests()) {
         if (!knownManifests.contains(link.time())) {
-          throw new OvertakenException();
+          throw SupersededException.byAnotherGateway();
         }
       }
     }
@@ -172,7 +169,7 @@ final class BackupWriter {
       var missing = head.isEmpty() ? lost : missingBefore(head.get());
       var headTime = head.map(StoredManifest::time).or(before::head);
       var others = chain.after(headTime, head.map(StoredManifest::keyVersion).orElse(0));
-      requireNotOvertaken();
+      requireNotSuperseded();
       // A copy from before a rotation of the root key cannot read its successors.
       boolean isBehind =
           state.sent(plan).role() != Role.WRITER
@@ -214,8 +211,6 @@ final class BackupWriter {
             plan, new BackupState.LocksEnd(plan.lockedUntil(now).orElseThrow(), manifest.time()));
         state.setUnprotected(plan, false);
       }
-      // What follows would overwrite a newer head, and a loss or a rival that was recorded since.
-      requireNotOvertaken();
       if (!archive.isTier()) {
         state.setKeyVersion(plan, keyVersion);
       }
@@ -408,7 +403,7 @@ final class BackupWriter {
             new ManifestWriter(
                 source, provider, state.cipher(), head.map(StoredManifest::manifest));
         notice.setKeyVersion(head.orElse(successor.get()).keyVersion());
-        notice.setJournal(next -> chain.record(next, List.of()));
+        notice.setJournal(next -> record(next, List.of()));
         notice.continueAfter(successor.get().time());
         abandoned.forEach(notice::continueAfter);
         // The other writer looks only for names after its own head, which may move meanwhile.
@@ -505,19 +500,22 @@ final class BackupWriter {
           Stream.concat(next.previous().stream(), abandoned.stream())
               .max(Comparator.naturalOrder());
       var others = chain.after(known, baseKey);
-      requireNotOvertaken();
+      requireNotSuperseded();
       if (!others.successors().isEmpty()) {
         throw new IOException("another writer has just continued the archive");
       }
       noteRival(others.newest());
       if (plan.hasObjectLock()) {
         state.noteLock(plan, next, plan.lockedUntil(now).orElseThrow());
-        // That write may have waited for an election, which is when the background leader changes.
-        requireNotOvertaken();
       }
+      record(next, abandoned);
+    }
+
+    /** Records a manifest that this round is about to upload. */
+    private void record(Manifest next, List<Instant> abandonedTips) throws IOException {
       knownManifests.add(next.time());
       next.previous().ifPresent(knownManifests::add);
-      chain.record(next, abandoned);
+      chain.record(next, abandonedTips);
     }
 
     private Manifest writeChanges() throws IOException {

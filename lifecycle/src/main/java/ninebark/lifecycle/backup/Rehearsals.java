@@ -128,7 +128,7 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
           } catch (AmbiguousRestorePointException ambiguous) {
             ambiguous.candidates().forEach(candidate -> transcript.note(candidate.line()));
             transcript.problem(
-                "a restore would have to ask which of these restore points is right, because "
+                "a restore would have to ask which of these restore points is right: "
                     + ambiguous.reason());
           }
           transcript.note("The temporary store is deleted.");

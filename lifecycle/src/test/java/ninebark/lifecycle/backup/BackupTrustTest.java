@@ -1701,7 +1701,10 @@ class BackupTrustTest {
     provider.objects.putAll(late);
     store.backUp();
     assertThat(store.status()).isEmpty();
-    assertClean(store.check());
+    var check = store.check();
+    assertClean(check);
+    assertThat(check.lines().stream().anyMatch(line -> line.contains("a restore asks")))
+        .isEqualTo(level == 1);
     if (level == 1) {
       // Without a lineage, the retry looks like the manifest of a copy of the server.
       var newest = store.backUp();

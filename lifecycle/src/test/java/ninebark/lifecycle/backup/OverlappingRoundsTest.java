@@ -1,77 +1,257 @@
 package ninebark.lifecycle.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import ninebark.metadata.Query;
+import ninebark.metadata.Report;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
+import ninebark.storagenode.provider.ProviderAccess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A gateway loses the background lease during a round of the backup, which it still continues. */
+/**
+ * A gateway continues a round or a check of the backup, although another gateway has become the
+ * background leader meanwhile. Each test lets that happen at every read of the first gateway.
+ */
 @Tag("gate")
 class OverlappingRoundsTest {
   private static final List<RootKeys.Version> KEY = List.of(RootKeys.Version.random());
 
+  /** The work that a gateway still does in a folder that the backup has left. */
+  enum Work {
+    ROUND,
+    FIRST_ROUND_THAT_FAILS,
+    ROUND_THAT_FINDS_A_LOSS,
+    TAKE_OVER,
+    CHECK
+  }
+
   /** After twenty rounds, the index has forgotten the first manifests of the other gateway. */
   @ParameterizedTest
-  @CsvSource({"1, 1, false", "2, 1, false", "2, 1, true", "1, 20, false", "2, 20, false"})
+  @CsvSource({
+    "1,  1, false, false",
+    "2,  1, false, false",
+    "2,  1, true,  false",
+    "2,  1, false, true",
+    "1, 20, false, false",
+    "2, 20, false, false"
+  })
   void the_backup_keeps_one_chain_wherever_another_gateway_overtakes_a_round(
-      int level, int roundCount, boolean readFails) throws Exception {
-    int readNumber = 1;
-    while (overtakeAtRead(readNumber, level, roundCount, readFails)) {
-      readNumber++;
-    }
-    assertThat(readNumber).isGreaterThan(3);
+      int level, int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
+    atEachRead(
+        level,
+        scene -> {
+          var store = scene.store;
+          store.plan =
+              new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
+          store.backUp();
+          store.put("ledger", "second");
+          var failure =
+              scene.interrupt(
+                  store::backUp,
+                  () -> {
+                    // This creates a new writer, while the old one is still in its round.
+                    store.restart();
+                    for (int round = 0; round < roundCount; round++) {
+                      store.put("key-" + round, "text");
+                      store.backUp();
+                    }
+                    if (readFails) {
+                      throw new IOException("timed out while another gateway took over");
+                    }
+                  });
+
+          failure.ifPresent(found -> assertThat(found).hasMessageContaining("another gateway"));
+          assertThat(store.state.written(store.plan).head()).contains(store.now);
+          assertSound(store);
+        });
   }
 
-  /** Returns false if a round has fewer reads at the provider. */
-  private static boolean overtakeAtRead(
-      int readNumber, int level, int roundCount, boolean readFails) throws Exception {
-    var provider = new MemoryProvider();
-    var store = SmallStore.empty(provider, KEY, level).withBucket(Versioning.ENABLED);
-    store.put("ledger", "first");
-    store.backUp();
-    store.put("ledger", "second");
-    var readCount = new AtomicInteger();
-    provider.observer =
-        _ -> {
-          if (readCount.incrementAndGet() == readNumber) {
-            writeAtAnotherGateway(store, roundCount);
-            if (readFails) {
-              throw new IOException("timed out while another gateway took over");
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void an_overtaken_round_does_not_undo_a_take_over(int level) throws Exception {
+    atEachRead(
+        level,
+        scene -> {
+          var store = scene.store;
+          store.backUp();
+          var copy = store.copy(scene.provider);
+          copy.put("ledger", "written by a copy");
+          copy.backUp();
+          store.now = copy.now;
+
+          var _ =
+              scene.interrupt(
+                  store::backUp,
+                  () -> {
+                    store.restart();
+                    store.takeOver();
+                  });
+
+          if (scene.wasInterrupted()) {
+            var check = store.check();
+            assertThat(check.problemCount()).isZero();
+            assertThat(store.status()).isEmpty();
+            // A manifest of feature level 1 cannot record that the notice was given up.
+            boolean asks = !store.successor().restore().choices().isEmpty();
+            assertThat(check.lines().stream().anyMatch(line -> line.contains("a restore asks")))
+                .isEqualTo(asks);
+            if (level == 2) {
+              assertSound(store);
             }
           }
-        };
-    try {
-      store.backUp();
-    } catch (IOException overtaken) {
-      assertThat(overtaken).hasMessageContaining("another gateway");
-    }
-    provider.observer = _ -> {};
-
-    assertThat(store.state.written(store.plan).head()).contains(store.now);
-    assertThat(store.status()).as("overtaken at read %d", readNumber).isEmpty();
-    store.backUp();
-    assertThat(store.status()).as("overtaken at read %d", readNumber).isEmpty();
-    var restored = store.successor();
-    for (var report : List.of(store.check(), restored.restore())) {
-      assertThat(report.problemCount()).as("overtaken at read %d: %s", readNumber, report).isZero();
-    }
-    assertThat(restored.contents()).isEqualTo(store.contents());
-    return readCount.get() >= readNumber;
+        });
   }
 
-  private static void writeAtAnotherGateway(SmallStore store, int roundCount) throws IOException {
-    // This creates a new writer, while the old one is still in its round.
-    store.restart();
-    for (int round = 0; round < roundCount; round++) {
-      store.put("key-" + round, "text");
-      store.backUp();
+  @ParameterizedTest
+  @EnumSource
+  void work_in_an_earlier_folder_does_not_hide_what_is_known_of_the_new_folder(Work work)
+      throws Exception {
+    atEachRead(
+        2,
+        scene -> {
+          var store = scene.store;
+          store.state.save(store.plan);
+          store.backUp();
+          store.put("ledger", "second");
+          switch (work) {
+            case ROUND, CHECK -> {}
+            // The store returns to this folder, so it has no result of a round here.
+            case FIRST_ROUND_THAT_FAILS -> store.state.save(writtenTo("between", store.now));
+            case ROUND_THAT_FINDS_A_LOSS ->
+                scene.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
+            case TAKE_OVER -> store.state.requestTakeOver(store.plan);
+          }
+          var rows = new AtomicReference<List<Report>>();
+
+          var _ =
+              scene.interrupt(
+                  work == Work.CHECK ? store::check : store::backUp,
+                  () -> {
+                    moveToDamagedFolder(store);
+                    rows.set(rowsOf(store));
+                    if (work == Work.FIRST_ROUND_THAT_FAILS) {
+                      throw new IOException("the earlier provider has timed out");
+                    }
+                  });
+
+          if (scene.wasInterrupted()) {
+            assertThat(rowsOf(store)).isEqualTo(rows.get());
+          }
+        });
+  }
+
+  /** Starts a backup in another folder, and records a loss and a requested take-over there. */
+  private static void moveToDamagedFolder(SmallStore store) throws IOException {
+    var url = "another folder";
+    var plan = new BackupPlan(new ProviderAccess(url, "", ""), SmallStore.KEEP, false, store.now);
+    var state = store.state;
+    state.removePlan();
+    state.save(plan);
+    state.requestTakeOver(plan);
+    state.save(writtenTo(url, store.now));
+    state.reportDamage(plan, "a pack is missing", Optional.empty());
+    state.save(
+        new BackupState.Checked(
+            url,
+            store.now,
+            Optional.empty(),
+            1,
+            Set.of(),
+            Set.of(),
+            store.now,
+            BackupState.Locks.NONE,
+            0,
+            0));
+  }
+
+  private static BackupState.Written writtenTo(String url, Instant time) {
+    var lost = Optional.of(time.minusSeconds(1));
+    return new BackupState.Written(
+        url, Optional.of(time), Optional.of(time), 0, lost, Optional.empty());
+  }
+
+  private static List<Report> rowsOf(SmallStore store) throws IOException {
+    return store.index.query(new Query.ListReports("backup/"));
+  }
+
+  /** Asserts that the backup goes on, reports no problem, and restores without a question. */
+  private static void assertSound(SmallStore store) throws Exception {
+    assertThat(store.status()).isEmpty();
+    store.backUp();
+    assertThat(store.status()).isEmpty();
+    var restored = store.successor();
+    for (var report : List.of(store.check(), restored.restore())) {
+      assertThat(report.problemCount()).as("%s", report).isZero();
+    }
+    assertThat(restored.contents()).isEqualTo(store.contents());
+  }
+
+  private interface Story {
+    void play(Scene scene) throws Exception;
+  }
+
+  private interface Interruption {
+    void run() throws IOException;
+  }
+
+  /** Plays a story with a new store for each read, until its work has no further read. */
+  private static void atEachRead(int level, Story story) throws Exception {
+    int readNumber = 0;
+    Scene scene;
+    do {
+      scene = new Scene(level, ++readNumber);
+      try {
+        story.play(scene);
+      } catch (AssertionError failure) {
+        throw new AssertionError("interrupted at read " + readNumber, failure);
+      }
+    } while (scene.wasInterrupted());
+    assertThat(readNumber).isGreaterThan(2);
+  }
+
+  /** A store with one object, whose work is interrupted at one read from its provider. */
+  private static final class Scene {
+    final MemoryProvider provider = new MemoryProvider();
+    final SmallStore store;
+    private final AtomicInteger readsLeft;
+
+    Scene(int level, int readNumber) throws IOException {
+      readsLeft = new AtomicInteger(readNumber);
+      store = SmallStore.empty(provider, KEY, level).withBucket(Versioning.ENABLED);
+      store.put("ledger", "first");
+    }
+
+    /** Runs the work, and returns its failure. */
+    Optional<Throwable> interrupt(Callable<?> work, Interruption interruption) {
+      provider.observer =
+          _ -> {
+            if (readsLeft.decrementAndGet() == 0) {
+              interruption.run();
+            }
+          };
+      var failure = Optional.ofNullable(catchThrowable(work::call));
+      provider.observer = _ -> {};
+      failure.ifPresent(found -> assertThat(found).isInstanceOf(IOException.class));
+      return failure;
+    }
+
+    boolean wasInterrupted() {
+      return readsLeft.get() <= 0;
     }
   }
 }
