@@ -231,7 +231,9 @@ public final class Backup implements Worker.Owner, AutoCloseable {
   public Optional<RestorePointId> disable() throws IOException {
     var plan = state.plan();
     state.removePlan();
-    state.endTakeOver();
+    if (plan.isPresent()) {
+      state.endTakeOver(plan.get());
+    }
     hold.setBackupMissing(false);
     return plan.isEmpty() ? Optional.empty() : state.head(plan.get()).flatMap(RestorePointId::of);
   }

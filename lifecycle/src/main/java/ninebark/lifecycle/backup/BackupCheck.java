@@ -144,7 +144,7 @@ final class BackupCheck {
       Transcript transcript,
       Instant now)
       throws IOException {
-    this.state = state.guardedBy(() -> state.requireNotMovedFrom(plan));
+    this.state = state;
     this.plan = plan;
     this.isRootKeySavedHere = isRootKeySavedHere;
     this.transcript = transcript;
@@ -530,7 +530,7 @@ final class BackupCheck {
 
   /**
    * Tells of a chain that this store has given up at feature level 1, where no manifest can say so.
-   * No data is at risk, but the operator should not first learn of it during a restore.
+   * The operator should not first learn of it during a restore.
    */
   private void noteFork(Chains chains, KeptManifests kept) {
     chains.found().stream()
@@ -543,7 +543,7 @@ final class BackupCheck {
         .ifPresent(
             time ->
                 transcript.note(
-                    "%s (%s) was replaced by another manifest, which the format of release 0.1.0 cannot record. No data is lost, but until that manifest is pruned, a restore asks which restore point is right."
+                    "%s (%s) ends a second chain, and the format of release 0.1.0 cannot record that this chain was given up. Until it is pruned, a restore asks which restore point is right."
                         .formatted(ArchiveFormat.name(time), time)));
   }
 
@@ -806,7 +806,7 @@ final class BackupCheck {
             locks,
             versionCount,
             packs.totalBytes()));
-    state.endReading();
+    state.endReading(plan);
     if (reported.isPresent()) {
       state.forget(plan, reported.get());
     }

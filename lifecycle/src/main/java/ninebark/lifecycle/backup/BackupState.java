@@ -55,9 +55,9 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   private static final Row<Damage> DAMAGE = Row.of("backup/damage", Damage.class);
 
   /**
-   * Runs before each change of the state, and prevents the change by throwing. A round or a check
-   * can take hours, so it must not overwrite what newer work has recorded meanwhile. The guard and
-   * the change are two requests to the index, so they are not atomic.
+   * Runs before each change of the state, and prevents the change by throwing. A round can take
+   * hours, so it must not overwrite what a newer round has recorded meanwhile. The guard and the
+   * change are two requests to the index, so they are not atomic.
    */
   interface Guard {
     void check() throws IOException;
@@ -242,22 +242,6 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     return new BackupState(index, cipher, tier, newGuard);
   }
 
-  /**
-   * Returns true if the store now backs up to another folder than this plan names. All folders
-   * share the rows for the last round, the last check and known damage, so work in an earlier
-   * folder would overwrite those of the new folder.
-   */
-  boolean hasMovedFrom(BackupPlan plan) throws IOException {
-    return tier.isEmpty()
-        && plan().filter(now -> !now.access().url().equals(plan.access().url())).isPresent();
-  }
-
-  void requireNotMovedFrom(BackupPlan plan) throws IOException {
-    if (hasMovedFrom(plan)) {
-      throw SupersededException.byAnotherFolder();
-    }
-  }
-
   private String name(Row<?> row) {
     return tier.map(PartialBackup::rows).orElse("") + row.name;
   }
@@ -325,8 +309,8 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     return read(TAKE_OVER).filter(plan.access().url()::equals).isPresent();
   }
 
-  void endTakeOver() throws IOException {
-    remove(TAKE_OVER);
+  void endTakeOver(BackupPlan plan) throws IOException {
+    removeShared(TAKE_OVER, plan);
   }
 
   /**
@@ -339,8 +323,8 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void adopt(BackupPlan plan, Instant manifest) throws IOException {
-    endReading();
-    endLocking();
+    endReading(plan);
+    endLocking(plan);
     setUnprotected(plan, true);
     write(ofFolder(ADOPTED, plan), manifest.toString());
   }
@@ -477,7 +461,8 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     boolean isNew = pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
     if (before.isEmpty() || isNew) {
       var first = before.map(Damage::first).orElse(description.replaceAll("\\p{Cc}", "?"));
-      write(DAMAGE, new Damage(plan.access().url(), first, packs));
+      var url = plan.access().url();
+      writeShared(DAMAGE, url, new Damage(url, first, packs));
     }
   }
 
@@ -513,11 +498,11 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void save(Reading cursor) throws IOException {
-    write(READING, cursor);
+    writeShared(READING, cursor.url, cursor);
   }
 
-  void endReading() throws IOException {
-    remove(READING);
+  void endReading(BackupPlan plan) throws IOException {
+    removeShared(READING, plan);
   }
 
   Optional<Locking> locking(BackupPlan plan) throws IOException {
@@ -525,11 +510,11 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void save(Locking cursor) throws IOException {
-    write(LOCKING, cursor);
+    writeShared(LOCKING, cursor.url, cursor);
   }
 
-  void endLocking() throws IOException {
-    remove(LOCKING);
+  void endLocking(BackupPlan plan) throws IOException {
+    removeShared(LOCKING, plan);
   }
 
   Optional<RestoreCursor.Saved> restoring() throws IOException {
@@ -568,15 +553,37 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void save(Written written) throws IOException {
-    write(WRITTEN, written);
+    writeShared(WRITTEN, written.url, written);
   }
 
   void save(Checked checked) throws IOException {
-    write(CHECKED, checked);
+    writeShared(CHECKED, checked.url, checked);
   }
 
   void removePlan() throws IOException {
     remove(PLAN);
+  }
+
+  private <T> void writeShared(Row<T> row, String url, T value) throws IOException {
+    requireNotMovedFrom(url);
+    write(row, value);
+  }
+
+  private void removeShared(Row<?> row, BackupPlan plan) throws IOException {
+    requireNotMovedFrom(plan.access().url());
+    remove(row);
+  }
+
+  /**
+   * Protects the rows that all folders share, such as the results of the last round and check. Work
+   * that began before the backup moved would otherwise overwrite what is known of the new folder.
+   *
+   * @throws SupersededException if the store now backs up to another folder
+   */
+  private void requireNotMovedFrom(String url) throws IOException {
+    if (tier.isEmpty() && plan().filter(now -> !now.access().url().equals(url)).isPresent()) {
+      throw SupersededException.byAnotherFolder();
+    }
   }
 
   private void remove(Row<?> row) throws IOException {

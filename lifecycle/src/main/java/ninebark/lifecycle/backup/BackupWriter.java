@@ -31,8 +31,8 @@ import ninebark.storagenode.provider.Provider;
  *
  * <p>Gateways of the same store are not second writers, but their rounds overlap when the
  * background leader changes during a round. Before each change of the index, a round therefore
- * checks that no other gateway has recorded a manifest since it began, and that the backup still
- * uses its folder. Otherwise it ends, so that the chain does not fork and no newer result is lost.
+ * checks that no other gateway has recorded a manifest since it began. Otherwise it ends, so that
+ * the chain does not fork and no newer result is lost.
  *
  * <p>Threads: one.
  */
@@ -67,7 +67,6 @@ final class BackupWriter {
       // If the record has changed, another gateway has newer knowledge of the backup.
       if (!Thread.currentThread().isInterrupted()
           && !(failure instanceof SupersededException)
-          && !unguardedState.hasMovedFrom(plan)
           && unguardedState.written(plan).equals(before)) {
         unguardedState.save(
             before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));
@@ -119,7 +118,7 @@ final class BackupWriter {
   }
 
   private final class Round {
-    private final BackupState state = unguardedState.guardedBy(this::requireNotSuperseded);
+    private final BackupState state = unguardedState.guardedBy(this::requireNotOvertaken);
     private final BackupPlan plan;
     private final BackupState.Written before;
     private final Instant now;
@@ -145,13 +144,11 @@ final class BackupWriter {
     }
 
     /**
-     * Ends this round if the backup has moved, or if another gateway has sent a manifest since the
-     * round began. Besides guarding the state, this follows each listing of the provider's
-     * manifests. The index remembers only the newest manifests of that gateway, so the older ones
-     * would look like those of a second writer.
+     * Ends this round if another gateway has sent a manifest since it began. Besides guarding the
+     * state, this follows each listing of the provider's manifests. The index remembers only the
+     * newest manifests of that gateway, so the older ones would look like those of a second writer.
      */
-    private void requireNotSuperseded() throws IOException {
-      state.requireNotMovedFrom(plan);
+    private void requireNotOvertaken() throws IOException {
       for (var link : state.sent(plan).manifests()) {
         if (!knownManifests.contains(link.time())) {
           throw SupersededException.byAnotherGateway();
@@ -169,7 +166,7 @@ final class BackupWriter {
       var missing = head.isEmpty() ? lost : missingBefore(head.get());
       var headTime = head.map(StoredManifest::time).or(before::head);
       var others = chain.after(headTime, head.map(StoredManifest::keyVersion).orElse(0));
-      requireNotSuperseded();
+      requireNotOvertaken();
       // A copy from before a rotation of the root key cannot read its successors.
       boolean isBehind =
           state.sent(plan).role() != Role.WRITER
@@ -216,7 +213,7 @@ final class BackupWriter {
       }
       if (takesOver) {
         state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
-        state.endTakeOver();
+        state.endTakeOver(plan);
       }
       var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
       if (withheld.isPresent() && before.withheld().isPresent()) {
@@ -500,7 +497,7 @@ final class BackupWriter {
           Stream.concat(next.previous().stream(), abandoned.stream())
               .max(Comparator.naturalOrder());
       var others = chain.after(known, baseKey);
-      requireNotSuperseded();
+      requireNotOvertaken();
       if (!others.successors().isEmpty()) {
         throw new IOException("another writer has just continued the archive");
       }
@@ -513,6 +510,8 @@ final class BackupWriter {
 
     /** Records a manifest that this round is about to upload. */
     private void record(Manifest next, List<Instant> abandonedTips) throws IOException {
+      // Afterwards, the guard would overlook another gateway's manifest with the same name.
+      requireNotOvertaken();
       knownManifests.add(next.time());
       next.previous().ifPresent(knownManifests::add);
       chain.record(next, abandonedTips);

@@ -118,7 +118,7 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
     if (unlistedCount > 0) {
       throw new IOException("the provider no longer lists " + Amounts.count(unlistedCount, "pack"));
     }
-    state.endLocking();
+    state.endLocking(plan);
     return new BackupState.Locks(start.began(), head, plan.keep());
   }
 

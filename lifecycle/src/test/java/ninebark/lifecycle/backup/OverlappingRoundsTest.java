@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import ninebark.lifecycle.archive.Manifest;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Versioning;
@@ -125,7 +127,6 @@ class OverlappingRoundsTest {
         2,
         scene -> {
           var store = scene.store;
-          store.state.save(store.plan);
           store.backUp();
           store.put("ledger", "second");
           switch (work) {
@@ -136,6 +137,7 @@ class OverlappingRoundsTest {
                 scene.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
             case TAKE_OVER -> store.state.requestTakeOver(store.plan);
           }
+          store.state.save(store.plan);
           var rows = new AtomicReference<List<Report>>();
 
           var _ =
@@ -143,16 +145,56 @@ class OverlappingRoundsTest {
                   work == Work.CHECK ? store::check : store::backUp,
                   () -> {
                     moveToDamagedFolder(store);
-                    rows.set(rowsOf(store));
+                    rows.set(sharedRowsOf(store));
                     if (work == Work.FIRST_ROUND_THAT_FAILS) {
                       throw new IOException("the earlier provider has timed out");
                     }
                   });
 
           if (scene.wasInterrupted()) {
-            assertThat(rowsOf(store)).isEqualTo(rows.get());
+            assertThat(sharedRowsOf(store)).isEqualTo(rows.get());
           }
         });
+  }
+
+  /** Whoever finds that locks were removed sets them again, and so destroys the evidence. */
+  @ParameterizedTest
+  @CsvSource({"CHECK, true", "CHECK, false", "ROUND, true", "ROUND, false"})
+  void outdated_work_does_not_conceal_that_locks_were_removed(Work work, boolean moves)
+      throws Exception {
+    atEachRead(
+        2,
+        scene -> {
+          var store = scene.store;
+          store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
+          store.backUp();
+          var locks = scene.provider.locks;
+          var names = Set.copyOf(locks.keySet());
+          locks.clear();
+
+          var _ =
+              scene.interrupt(
+                  work == Work.CHECK ? store::check : store::backUp,
+                  () -> {
+                    if (moves) {
+                      moveToDamagedFolder(store);
+                    } else {
+                      recordManifestOfAnotherGateway(store);
+                    }
+                  });
+
+          if (names.stream().anyMatch(locks::containsKey)) {
+            assertThat(store.state.isUnprotected(store.plan)).isTrue();
+          }
+        });
+  }
+
+  private static void recordManifestOfAnotherGateway(SmallStore store) throws IOException {
+    var sent = store.state.sent(store.plan);
+    var links = new ArrayList<>(sent.manifests());
+    links.add(new Manifest.Link(store.now.plusSeconds(1), ""));
+    store.state.save(
+        store.plan, new BackupState.Sent(links, sent.role(), sent.rival(), sent.abandoned()));
   }
 
   /** Starts a backup in another folder, and records a loss and a requested take-over there. */
@@ -160,6 +202,8 @@ class OverlappingRoundsTest {
     var url = "another folder";
     var plan = new BackupPlan(new ProviderAccess(url, "", ""), SmallStore.KEEP, false, store.now);
     var state = store.state;
+    // Any check records this, whatever its folder.
+    assertThat(state.isRootKeySaved(() -> true)).isTrue();
     state.removePlan();
     state.save(plan);
     state.requestTakeOver(plan);
@@ -185,8 +229,11 @@ class OverlappingRoundsTest {
         url, Optional.of(time), Optional.of(time), 0, lost, Optional.empty());
   }
 
-  private static List<Report> rowsOf(SmallStore store) throws IOException {
-    return store.index.query(new Query.ListReports("backup/"));
+  /** Returns the rows that all folders share. The name of any other row has a third part. */
+  private static List<Report> sharedRowsOf(SmallStore store) throws IOException {
+    return store.index.query(new Query.ListReports("backup/")).stream()
+        .filter(row -> row.name().matches("backup/[^/]+"))
+        .toList();
   }
 
   /** Asserts that the backup goes on, reports no problem, and restores without a question. */
