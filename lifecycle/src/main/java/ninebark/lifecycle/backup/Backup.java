@@ -231,9 +231,6 @@ public final class Backup implements Worker.Owner, AutoCloseable {
   public Optional<RestorePointId> disable() throws IOException {
     var plan = state.plan();
     state.removePlan();
-    if (plan.isPresent()) {
-      state.endTakeOver(plan.get());
-    }
     hold.setBackupMissing(false);
     return plan.isEmpty() ? Optional.empty() : state.head(plan.get()).flatMap(RestorePointId::of);
   }

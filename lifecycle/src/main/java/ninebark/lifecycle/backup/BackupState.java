@@ -509,12 +509,20 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     return read(LOCKING).filter(found -> found.url.equals(plan.access().url()));
   }
 
+  /**
+   * Does nothing after the backup has moved. The extension then goes on without a cursor, because
+   * the earlier folder may still have the only complete backup.
+   */
   void save(Locking cursor) throws IOException {
-    writeShared(LOCKING, cursor.url, cursor);
+    if (!hasMovedFrom(cursor.url)) {
+      write(LOCKING, cursor);
+    }
   }
 
   void endLocking(BackupPlan plan) throws IOException {
-    removeShared(LOCKING, plan);
+    if (!hasMovedFrom(plan.access().url())) {
+      remove(LOCKING);
+    }
   }
 
   Optional<RestoreCursor.Saved> restoring() throws IOException {
@@ -560,8 +568,10 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     writeShared(CHECKED, checked.url, checked);
   }
 
+  /** Also withdraws a requested take-over, which a later backup must not inherit. */
   void removePlan() throws IOException {
     remove(PLAN);
+    remove(TAKE_OVER);
   }
 
   private <T> void writeShared(Row<T> row, String url, T value) throws IOException {
@@ -581,9 +591,13 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
    * @throws SupersededException if the store now backs up to another folder
    */
   private void requireNotMovedFrom(String url) throws IOException {
-    if (tier.isEmpty() && plan().filter(now -> !now.access().url().equals(url)).isPresent()) {
+    if (hasMovedFrom(url)) {
       throw SupersededException.byAnotherFolder();
     }
+  }
+
+  private boolean hasMovedFrom(String url) throws IOException {
+    return tier.isEmpty() && plan().filter(now -> !now.access().url().equals(url)).isPresent();
   }
 
   private void remove(Row<?> row) throws IOException {

@@ -195,8 +195,9 @@ final class BackupWriter {
         noteRival(others.newest());
       }
       if (head.isPresent() && plan.hasObjectLock()) {
+        // Even an overtaken round must warn of a removed lock, which no later round may see.
         try (var verification =
-            new LockVerification(archive, state, plan, BackupState.Locks.NONE, now)) {
+            new LockVerification(archive, unguardedState, plan, BackupState.Locks.NONE, now)) {
           verification.verifyNewest(head.get());
         }
       }

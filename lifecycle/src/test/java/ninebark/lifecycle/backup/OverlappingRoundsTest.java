@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.provider.ProviderAccess;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -157,10 +159,10 @@ class OverlappingRoundsTest {
         });
   }
 
-  /** Whoever finds that locks were removed sets them again, and so destroys the evidence. */
+  /** The evidence may be gone later, because the store or an intruder sets the locks again. */
   @ParameterizedTest
   @CsvSource({"CHECK, true", "CHECK, false", "ROUND, true", "ROUND, false"})
-  void outdated_work_does_not_conceal_that_locks_were_removed(Work work, boolean moves)
+  void outdated_work_still_records_that_locks_were_removed(Work work, boolean moves)
       throws Exception {
     atEachRead(
         2,
@@ -168,9 +170,7 @@ class OverlappingRoundsTest {
           var store = scene.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
           store.backUp();
-          var locks = scene.provider.locks;
-          var names = Set.copyOf(locks.keySet());
-          locks.clear();
+          scene.provider.locks.clear();
 
           var _ =
               scene.interrupt(
@@ -183,10 +183,40 @@ class OverlappingRoundsTest {
                     }
                   });
 
-          if (names.stream().anyMatch(locks::containsKey)) {
+          if (scene.hasAskedForLock) {
             assertThat(store.state.isUnprotected(store.plan)).isTrue();
           }
         });
+  }
+
+  @Test
+  void a_check_of_an_earlier_folder_completes_and_records_its_extension_of_locks()
+      throws Exception {
+    atEachRead(
+        2,
+        scene -> {
+          var store = scene.store;
+          store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
+          store.backUp();
+          store.now = store.now.plus(Duration.ofDays(7));
+
+          var _ = scene.interrupt(store::check, () -> moveToDamagedFolder(store));
+
+          assertThat(store.state.firstLockEnd(store.plan))
+              .isEqualTo(store.plan.lockedUntil(store.now));
+        });
+  }
+
+  @Test
+  void stopping_the_backup_withdraws_a_take_over_whose_start_has_failed() throws Exception {
+    var store = SmallStore.empty(new MemoryProvider(), KEY, 2);
+    store.state.requestTakeOver(store.plan);
+
+    try (var commands = store.commands()) {
+      assertThat(commands.disable()).isEmpty();
+    }
+
+    assertThat(store.state.isTakeOverRequested(store.plan)).isFalse();
   }
 
   private static void recordManifestOfAnotherGateway(SmallStore store) throws IOException {
@@ -275,6 +305,7 @@ class OverlappingRoundsTest {
   private static final class Scene {
     final MemoryProvider provider = new MemoryProvider();
     final SmallStore store;
+    volatile boolean hasAskedForLock;
     private final AtomicInteger readsLeft;
 
     Scene(int level, int readNumber) throws IOException {
@@ -286,7 +317,10 @@ class OverlappingRoundsTest {
     /** Runs the work, and returns its failure. */
     Optional<Throwable> interrupt(Callable<?> work, Interruption interruption) {
       provider.observer =
-          _ -> {
+          request -> {
+            if (request.startsWith("retention")) {
+              hasAskedForLock = true;
+            }
             if (readsLeft.decrementAndGet() == 0) {
               interruption.run();
             }
