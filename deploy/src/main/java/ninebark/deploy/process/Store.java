@@ -234,11 +234,12 @@ public final class Store implements AutoCloseable {
   List<String> guarantees() {
     // Disks on one device fail together, which the calculation does not know.
     boolean hasDrives = data.nodes.isPresent() || devices().size() > 1;
+    var durability = admin.durability.sentences();
     return ClusterPlan.sentences(
         data.map.get(),
         data.classes,
         data.nodes.isEmpty(),
-        name -> hasDrives ? Optional.of(admin.durability.sentence(name)) : Optional.empty());
+        name -> hasDrives ? Optional.of(durability.apply(name)) : Optional.empty());
   }
 
   boolean isDrainingDataFolder() {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.status.DurabilityStatus;
@@ -330,9 +331,16 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
                     new GoalAdvice(now, one, config).textForAzLoss()));
   }
 
-  /** Returns the durability of a storage class in one sentence. */
-  public String sentence(String storageClass) {
+  /**
+   * Returns a function that describes the durability of a storage class in one sentence. All its
+   * sentences are about the present state, so that they agree even while disks come online.
+   */
+  public UnaryOperator<String> sentences() {
     var now = snapshot();
+    return storageClass -> sentence(now, storageClass);
+  }
+
+  private String sentence(LiveClaims.Snapshot now, String storageClass) {
     var one = claim(now, storageClass);
     return "Durability: %s nines per object and year, %s with full drives%s."
         .formatted(

@@ -289,12 +289,15 @@ public final class ClusterPlan {
       Function<String, Optional<String>> durability) {
     var sentences = new ArrayList<String>();
     var refused = new ArrayList<String>();
+    var remote = new ArrayList<String>();
     var byKinds = new LinkedHashMap<List<StripeKind>, List<String>>();
     classes
         .byName()
         .forEach(
             (name, one) -> {
               switch (one) {
+                case StorageClass.Available _ when classes.remote().isRemote(name) ->
+                    remote.add(name);
                 case StorageClass.Available(var kind, var longTerm, _) ->
                     byKinds
                         .computeIfAbsent(List.of(kind, longTerm), _ -> new ArrayList<>())
@@ -309,9 +312,15 @@ public final class ClusterPlan {
               "  " + description(map, kinds.getFirst(), kinds.getLast().scheme(), hasLocalDisks));
           durability.apply(names.getFirst()).ifPresent(nines -> sentences.add("  " + nines));
         });
+    if (!remote.isEmpty()) {
+      sentences.add(String.join(", ", remote) + ":");
+      sentences.add(
+          "  The provider of a remote tier has the only copy of the data that was moved there.");
+    }
+    // Uploads to a remote tier use the disks too.
     var used =
-        byKinds.keySet().stream()
-            .flatMap(kinds -> disksOf(map, kinds.getFirst().deviceClass()).stream())
+        classes.longTermKinds().values().stream()
+            .flatMap(kind -> disksOf(map, kind.deviceClass()).stream())
             .collect(Collectors.toSet());
     disksOf(map, Optional.empty()).stream()
         .filter(disk -> !used.contains(disk))

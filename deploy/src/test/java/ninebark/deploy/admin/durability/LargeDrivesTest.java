@@ -222,7 +222,7 @@ class LargeDrivesTest {
   }
 
   private double nines(ClusterMap map) {
-    var sentence = filled(map, 80).sentence("STANDARD");
+    var sentence = filled(map, 80).sentences().apply("STANDARD");
     return Double.parseDouble(sentence.split(" ", -1)[1]);
   }
 }

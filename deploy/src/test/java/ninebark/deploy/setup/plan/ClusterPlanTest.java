@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -16,6 +17,9 @@ import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.metadata.ObjectLock;
+import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -114,6 +118,45 @@ class ClusterPlanTest {
             codes + ".",
             "GLACIER, DEEP_ARCHIVE:",
             codes + "; data is compressed.");
+  }
+
+  @Test
+  void no_code_and_no_durability_is_claimed_for_a_remote_tier() throws Exception {
+    var config = NinebarkConfig.DEFAULT;
+    var map = mapOf(config);
+    var tiers =
+        new RemoteClasses() {
+          @Override
+          public Set<String> names() {
+            return Set.of("COLD", "GLACIER_IR", "REMOVED");
+          }
+
+          @Override
+          public boolean isRemote(String storageClass) {
+            return Set.of("COLD", "GLACIER_IR").contains(storageClass);
+          }
+
+          @Override
+          public boolean takes(String storageClass, ObjectLock lock) {
+            return isRemote(storageClass);
+          }
+
+          @Override
+          public boolean takesLocked(String storageClass) {
+            return false;
+          }
+
+          @Override
+          public void refresh() {}
+        };
+    var classes = new StorageClasses(ClusterPlan.classes(map, config).configured(), tiers);
+
+    assertThat(ClusterPlan.sentences(map, classes, false, _ -> Optional.of("Many nines.")))
+        .startsWith(
+            "STANDARD, REDUCED_REDUNDANCY, INTELLIGENT_TIERING, STANDARD_IA, ONEZONE_IA, REMOVED:")
+        .endsWith(
+            "GLACIER_IR, COLD:",
+            "  The provider of a remote tier has the only copy of the data that was moved there.");
   }
 
   private static final String MEDIA =
