@@ -340,7 +340,8 @@ final class BackupCheck {
                     .formatted(ArchiveFormat.name(time), time)));
     if (head.isEmpty()) {
       if (withheld.isEmpty()) {
-        throw new IOException("the backup has no manifest yet");
+        throw new IOException(
+            "there is nothing to check yet, because the first restore point is not written");
       }
       save(packs, prunedBefore, extendLocksOfAllListed());
       return;
@@ -529,8 +530,8 @@ final class BackupCheck {
   }
 
   /**
-   * Tells of a chain that this store has given up at feature level 1, where no manifest can say so.
-   * The operator should not first learn of it during a restore.
+   * Reports a chain that this store has given up at feature level 1, where no manifest can say so.
+   * Otherwise the operator would first learn of that chain during a restore.
    */
   private void noteFork(Chains chains, KeptManifests kept) {
     chains.found().stream()

@@ -30,7 +30,7 @@ record BackupView(Optional<BackupStatus> backup) {
           + lastRestorePoint
               .map(
                   id ->
-                      "Its last restore point is %s. Keep this id with your root key, because after the next rotation nothing else distinguishes this restore point from a forgery.\n"
+                      "Its last restore point is %s. Keep this id with your root key, because once you have replaced that key, only the id distinguishes this restore point from a forgery.\n"
                           .formatted(id))
               .orElse("");
     }

@@ -90,7 +90,7 @@ public record HeldWork(
             }
           });
     }
-    return texts.isEmpty() ? List.of("its lifecycle rules do nothing within a day") : texts;
+    return texts.isEmpty() ? List.of("no lifecycle rule is due in the next 24 hours") : texts;
   }
 
   private List<String> ofReceivers(Bucket bucket) throws IOException {
@@ -142,7 +142,7 @@ public record HeldWork(
                 effects.add(
                     new HoldView.Effect(
                         "backup",
-                        "the restored state becomes the newest at %s, and expired restore points are deleted there; if it has changes that this store has not restored, it stops instead"
+                        "continues at %s with the restored state, and deletes expired restore points there; if that folder has newer restore points than this store knows, the backup stops instead"
                             .formatted(status.url()))));
   }
 }

@@ -200,8 +200,8 @@ enum FindingText {
   MACHINES_NEEDED(
       Level.WARNING,
       "if a machine in {room-b} fails now, some requests fail",
-      "stop no machine there until this warning is gone; the other findings say whether you need"
-          + " to do more"),
+      "stop no machine there until this warning is gone; waiting is enough, unless another"
+          + " finding asks for more"),
   ONE_AZ(
       Level.WARNING,
       "all machines are in one AZ: the store stops if any of them fails; also, the index has only"

@@ -64,7 +64,7 @@ record TiersView(List<TierStatus> tiers, Map<String, TierAdmin.Usage> usage) {
       if (!tier.takesLocked() && tier.stage() == Tier.Stage.ACTIVE && used.waitingBytes() > 0) {
         notes.append(
             tier.name()
-                + ": new data leaves soon, shared data after a day; locked versions stay on the disks.\n");
+                + ": new objects move to the provider in about a minute, and copies made with CopyObject after a day; locked versions stay on the disks.\n");
       }
     }
     return table.text() + (notes.isEmpty() ? "" : "\n" + notes);

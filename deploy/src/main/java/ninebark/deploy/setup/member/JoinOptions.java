@@ -155,7 +155,9 @@ public record JoinOptions(
         .map(InetAddress::getHostAddress)
         .findFirst()
         .orElseThrow(
-            () -> new IOException("found no network address of this machine; name its address"));
+            () ->
+                new IOException(
+                    "found no network address of this machine; name it with --own-address for 'node invite', or with --cluster-address for 'server'"));
   }
 
   /** Omits the secret. */
