@@ -32,4 +32,16 @@ class ReplicaResyncTest {
       assertThat(ReplicaResync.isNewcomerTo(folder, joined)).isFalse();
     }
   }
+
+  /** The sample of release 0.2.0 lacks this file, because none of its replicas has joined later. */
+  @Test
+  void the_file_newcomer_of_release_020_stays_readable() throws IOException {
+    try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
+      Files.writeString(
+          path.resolve("newcomer"), "ninebark-newcomer 1\nterm 5\nindex 100\ncrc32c 54a062b5\n");
+
+      assertThat(ReplicaResync.isNewcomerTo(folder, TermIndex.valueOf(5, 100))).isTrue();
+      assertThat(ReplicaResync.isNewcomerTo(folder, TermIndex.valueOf(5, 99))).isFalse();
+    }
+  }
 }
