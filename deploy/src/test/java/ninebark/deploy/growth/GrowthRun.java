@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -28,6 +29,7 @@ import ninebark.deploy.process.Store;
 import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.http.error.S3Exception;
@@ -63,6 +65,12 @@ import ninebark.storagenode.stripe.ComputedStripes;
 public final class GrowthRun implements Callable<Findings> {
   private static final String BUCKET = "aged";
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /**
+   * The id of the store is the seed of its placement. With so few objects, the placement decides
+   * how many bytes a drive reads between them, so a random id would make the counts random.
+   */
+  private static final UUID CLUSTER = new UUID(0, 1);
 
   /** Stripes, and so the shards of packs, have a 64th of their real size. */
   private static final int STRIPE_BYTES = 64 << 10;
@@ -151,6 +159,7 @@ public final class GrowthRun implements Callable<Findings> {
   @Override
   public Findings call() throws Exception {
     var config = config();
+    DataFolder.openForRecovery(config.data(), CLUSTER).close();
     Probes.replaceDisks(opened -> opened);
     start(config);
     try {
