@@ -5,27 +5,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
+import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console with a million keys in one folder, and with a file of 5 GB. */
-@Tag("soak")
 class LargeConsoleIT {
-  private static final int KEYS = 1_000_000;
+  private static final int KEYS = Soak.choose(30_000, 1_000_000);
   private static final long SMALL_FILE = 5 << 20;
   private static final long LARGE_FILE = 5L << 30;
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** A page with 30 frames a second scrolls smoothly. */
-  private static final int MAX_FRAME_MILLIS = 34;
+  private static final Duration MAX_FRAME_TIME = Soak.latencyBound(Duration.ofMillis(34));
 
   @TempDir Path folder;
 
   @Test
-  void a_million_keys_scroll_smoothly() throws Exception {
+  void many_keys_are_listed_once_each_and_scroll_smoothly() throws Exception {
     var data = folder.resolve("data");
-    try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED);
+    try (var store = StoreProcess.start(data, StoreProcess.Options.MEASURED);
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("large"));
       assertThat(store.stop()).isZero();
@@ -35,7 +36,7 @@ class LargeConsoleIT {
         "large",
         KEYS / ManyKeys.FOLDER_KEYS,
         (thousand, number) -> "key-%03d%03d".formatted(thousand, number));
-    try (var store = StoreProcess.start(data, StoreProcess.Options.LAUNCHED);
+    try (var store = StoreProcess.start(data, StoreProcess.Options.MEASURED);
         var page = BrowserPage.open(folder.resolve("profile"))) {
       page.logIn(store.admin(), StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY);
       page.run("location.hash = '#/buckets/large'; await find('a.name', 'key-000000');");
@@ -45,17 +46,25 @@ class LargeConsoleIT {
           const frame = () => new Promise(requestAnimationFrame);
           for (const end = Date.now() + 10000; Date.now() < end; await frame()) {
             list.scrollTop = list.scrollHeight;
-            if (document.querySelector('main [role=status]').textContent === '1,000,000 names') return true;
+            if (document.querySelector('main [role=status]').textContent.endsWith(' names')) return true;
           }
           return false;
           """;
       long began = System.nanoTime();
       Await.await(TIMEOUT, () -> page.run(isComplete).asBoolean());
       var seconds = (System.nanoTime() - began) / 1e9;
+      assertThat(page.run("return (await find('main [role=status]')).textContent;").stringValue())
+          .isEqualTo(String.format(Locale.ROOT, "%,d names", KEYS));
+      page.run(
+          """
+          const list = await find('.virtual');
+          list.scrollTop = list.scrollHeight;
+          await find('a.name', 'key-%06d');
+          """
+              .formatted(KEYS - 1));
       var frames =
           page.run(
               """
-              await find('a.name', 'key-999999');
               const list = await find('.virtual');
               const frame = () => new Promise(requestAnimationFrame);
               const frames = [];
@@ -71,13 +80,14 @@ class LargeConsoleIT {
       double median = frames.get(frames.size() / 2).asDouble();
       double slow = frames.get(frames.size() * 95 / 100).asDouble();
       System.out.printf(
-          "A million keys: listed in %.0f s, frames of %.0f ms, 95 %% below %.0f ms%n",
-          seconds, median, slow);
-      assertThat(median).as("milliseconds of a frame").isLessThan(MAX_FRAME_MILLIS);
+          "%d keys: listed in %.0f s, frames of %.0f ms, 95 %% below %.0f ms%n",
+          KEYS, seconds, median, slow);
+      assertThat(median).as("milliseconds of a frame").isLessThan(MAX_FRAME_TIME.toMillis());
     }
   }
 
   @Test
+  @Tag("soak")
   void a_file_of_5_gb_needs_no_more_memory_than_one_of_5_mb() throws Exception {
     try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.LAUNCHED);
         var s3 = store.client();

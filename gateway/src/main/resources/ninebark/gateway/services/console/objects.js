@@ -40,33 +40,33 @@ async function readPage(bucket, prefix, withDeleted, position) {
 
 /** Loads the pages of a listing one after the other, as the reader needs them. */
 function useListing(bucket, prefix, withDeleted) {
-  const [state, setState] = useState({entries: [], next: {}});
+  const [state, setState] = useState({entries: []});
   const turn = useRef(0);
-  const isLoading = useRef(false);
+  // The only position that may be loaded now. A list that is not yet redrawn still asks for the page that has just arrived.
+  const expected = useRef();
   const load = useCallback(async (entries, position) => {
-    if (isLoading.current || !position) return;
-    isLoading.current = true;
+    if (!position || position !== expected.current) return;
+    expected.current = undefined;
     const now = turn.current;
     try {
       const page = await readPage(bucket, prefix, withDeleted, position);
       if (now === turn.current) {
         // The array grows in place: copying a million entries for each page would take longer than reading them.
         for (const one of page.entries) entries.push(one);
+        expected.current = page.next;
         setState({entries, next: page.next, isLoaded: true});
       }
     } catch (error) {
       if (now === turn.current) setState({entries, error, isLoaded: true});
-    } finally {
-      if (now === turn.current) isLoading.current = false;
     }
   }, [bucket, prefix, withDeleted]);
   const reload = useCallback(() => {
     turn.current++;
-    isLoading.current = false;
-    return load([], {});
+    expected.current = {};
+    return load([], expected.current);
   }, [load]);
   useEffect(() => {
-    setState({entries: [], next: {}});
+    setState({entries: []});
     reload();
   }, [reload]);
   const more = useCallback(() => load(state.entries, state.next), [load, state]);
