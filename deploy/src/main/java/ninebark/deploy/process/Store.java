@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import ninebark.deploy.admin.diagnose.RecentLog;
 import ninebark.deploy.admin.disk.MachineEndpoints;
 import ninebark.deploy.setup.config.ConfigException;
@@ -234,12 +235,13 @@ public final class Store implements AutoCloseable {
   List<String> guarantees() {
     // Disks on one device fail together, which the calculation does not know.
     boolean hasDrives = data.nodes.isPresent() || devices().size() > 1;
-    var durability = admin.durability.sentences();
+    Optional<UnaryOperator<String>> durability =
+        hasDrives ? Optional.of(admin.durability.sentences()) : Optional.empty();
     return ClusterPlan.sentences(
         data.map.get(),
         data.classes,
         data.nodes.isEmpty(),
-        name -> hasDrives ? Optional.of(durability.apply(name)) : Optional.empty());
+        name -> durability.map(sentences -> sentences.apply(name)));
   }
 
   boolean isDrainingDataFolder() {
