@@ -341,7 +341,7 @@ final class BackupCheck {
     if (head.isEmpty()) {
       if (withheld.isEmpty()) {
         throw new IOException(
-            "there is nothing to check yet, because the first restore point is not written");
+            "there is nothing to check yet, because the first restore point has not been written");
       }
       save(packs, prunedBefore, extendLocksOfAllListed());
       return;
@@ -544,7 +544,7 @@ final class BackupCheck {
         .ifPresent(
             time ->
                 transcript.note(
-                    "%s (%s) ends a second chain, and the format of release 0.1.0 cannot record that this chain was given up. Until it is pruned, a restore asks which restore point is right."
+                    "The restore points fork: %s (%s) is the newest manifest of a chain that this store does not continue, which the format of release 0.1.0 cannot record. Until that manifest is pruned, a restore asks which restore point is right."
                         .formatted(ArchiveFormat.name(time), time)));
   }
 

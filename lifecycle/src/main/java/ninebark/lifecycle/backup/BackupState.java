@@ -28,7 +28,7 @@ import ninebark.storagenode.record.RecordCodec;
 
 /**
  * The state of the backup in the index, so that each gateway can show and continue it. Threads:
- * safe if the guard is.
+ * safe, unless it has a {@link Guard} that is not thread-safe.
  */
 record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard guard) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
@@ -510,8 +510,9 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   /**
-   * Does nothing after the backup has moved. The extension then goes on without a cursor, because
-   * the earlier folder may still have the only complete backup.
+   * Saves the cursor of an extension of locks, unless the backup has moved to another folder. The
+   * extension then goes on without a cursor, because the earlier folder may still have the only
+   * complete backup.
    */
   void save(Locking cursor) throws IOException {
     if (!hasMovedFrom(cursor.url)) {
@@ -568,7 +569,7 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     writeShared(CHECKED, checked.url, checked);
   }
 
-  /** Also withdraws a requested take-over, which a later backup must not inherit. */
+  /** Removes the plan and any requested take-over, which a later backup must not inherit. */
   void removePlan() throws IOException {
     remove(PLAN);
     remove(TAKE_OVER);

@@ -195,7 +195,8 @@ final class BackupWriter {
         noteRival(others.newest());
       }
       if (head.isPresent() && plan.hasObjectLock()) {
-        // Even an overtaken round must warn of a removed lock, which no later round may see.
+        // Even an overtaken round must record a removed lock, because later rounds verify only the
+        // locks of newer manifests.
         try (var verification =
             new LockVerification(archive, unguardedState, plan, BackupState.Locks.NONE, now)) {
           verification.verifyNewest(head.get());
@@ -511,7 +512,8 @@ final class BackupWriter {
 
     /** Records a manifest that this round is about to upload. */
     private void record(Manifest next, List<Instant> abandonedTips) throws IOException {
-      // Afterwards, the guard would overlook another gateway's manifest with the same name.
+      // The guard compares only times. Once this time is known, it would overlook a manifest that
+      // another gateway has recorded for the same time.
       requireNotOvertaken();
       knownManifests.add(next.time());
       next.previous().ifPresent(knownManifests::add);

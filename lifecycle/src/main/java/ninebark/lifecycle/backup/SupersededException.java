@@ -3,9 +3,9 @@ package ninebark.lifecycle.backup;
 import java.io.IOException;
 
 /**
- * A round or a check has ended early, because newer work has replaced it: another gateway has
- * continued the archive, or the backup has moved to another folder. That is no failure of the
- * backup.
+ * A round of uploads or a check of the backup has ended early, because newer work has replaced it:
+ * another gateway has continued the archive, or the backup has moved to another folder. That is no
+ * failure of the backup.
  */
 final class SupersededException extends IOException {
   private static final long serialVersionUID = 1;

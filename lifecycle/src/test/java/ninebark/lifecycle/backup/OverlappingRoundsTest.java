@@ -58,14 +58,14 @@ class OverlappingRoundsTest {
       int level, int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
     atEachRead(
         level,
-        scene -> {
-          var store = scene.store;
+        fixture -> {
+          var store = fixture.store;
           store.plan =
               new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
           store.backUp();
           store.put("ledger", "second");
           var failure =
-              scene.interrupt(
+              fixture.interrupt(
                   store::backUp,
                   () -> {
                     // This creates a new writer, while the old one is still in its round.
@@ -90,23 +90,23 @@ class OverlappingRoundsTest {
   void an_overtaken_round_does_not_undo_a_take_over(int level) throws Exception {
     atEachRead(
         level,
-        scene -> {
-          var store = scene.store;
+        fixture -> {
+          var store = fixture.store;
           store.backUp();
-          var copy = store.copy(scene.provider);
+          var copy = store.copy(fixture.provider);
           copy.put("ledger", "written by a copy");
           copy.backUp();
           store.now = copy.now;
 
           var _ =
-              scene.interrupt(
+              fixture.interrupt(
                   store::backUp,
                   () -> {
                     store.restart();
                     store.takeOver();
                   });
 
-          if (scene.wasInterrupted()) {
+          if (fixture.wasInterrupted()) {
             var check = store.check();
             assertThat(check.problemCount()).isZero();
             assertThat(store.status()).isEmpty();
@@ -127,8 +127,8 @@ class OverlappingRoundsTest {
       throws Exception {
     atEachRead(
         2,
-        scene -> {
-          var store = scene.store;
+        fixture -> {
+          var store = fixture.store;
           store.backUp();
           store.put("ledger", "second");
           switch (work) {
@@ -136,14 +136,14 @@ class OverlappingRoundsTest {
             // The store returns to this folder, so it has no result of a round here.
             case FIRST_ROUND_THAT_FAILS -> store.state.save(writtenTo("between", store.now));
             case ROUND_THAT_FINDS_A_LOSS ->
-                scene.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
+                fixture.provider.objects.keySet().removeIf(name -> name.startsWith("packs/"));
             case TAKE_OVER -> store.state.requestTakeOver(store.plan);
           }
           store.state.save(store.plan);
           var rows = new AtomicReference<List<Report>>();
 
           var _ =
-              scene.interrupt(
+              fixture.interrupt(
                   work == Work.CHECK ? store::check : store::backUp,
                   () -> {
                     moveToDamagedFolder(store);
@@ -153,7 +153,7 @@ class OverlappingRoundsTest {
                     }
                   });
 
-          if (scene.wasInterrupted()) {
+          if (fixture.wasInterrupted()) {
             assertThat(sharedRowsOf(store)).isEqualTo(rows.get());
           }
         });
@@ -166,14 +166,14 @@ class OverlappingRoundsTest {
       throws Exception {
     atEachRead(
         2,
-        scene -> {
-          var store = scene.store;
+        fixture -> {
+          var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
           store.backUp();
-          scene.provider.locks.clear();
+          fixture.provider.locks.clear();
 
           var _ =
-              scene.interrupt(
+              fixture.interrupt(
                   work == Work.CHECK ? store::check : store::backUp,
                   () -> {
                     if (moves) {
@@ -183,7 +183,7 @@ class OverlappingRoundsTest {
                     }
                   });
 
-          if (scene.hasAskedForLock) {
+          if (fixture.hasAskedForLock) {
             assertThat(store.state.isUnprotected(store.plan)).isTrue();
           }
         });
@@ -194,13 +194,13 @@ class OverlappingRoundsTest {
       throws Exception {
     atEachRead(
         2,
-        scene -> {
-          var store = scene.store;
+        fixture -> {
+          var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
           store.backUp();
           store.now = store.now.plus(Duration.ofDays(7));
 
-          var _ = scene.interrupt(store::check, () -> moveToDamagedFolder(store));
+          var _ = fixture.interrupt(store::check, () -> moveToDamagedFolder(store));
 
           assertThat(store.state.firstLockEnd(store.plan))
               .isEqualTo(store.plan.lockedUntil(store.now));
@@ -278,37 +278,37 @@ class OverlappingRoundsTest {
     assertThat(restored.contents()).isEqualTo(store.contents());
   }
 
-  private interface Story {
-    void play(Scene scene) throws Exception;
+  private interface Scenario {
+    void run(Fixture fixture) throws Exception;
   }
 
   private interface Interruption {
     void run() throws IOException;
   }
 
-  /** Plays a story with a new store for each read, until its work has no further read. */
-  private static void atEachRead(int level, Story story) throws Exception {
+  /** Runs a scenario with a new store for each read, until its work has no further read. */
+  private static void atEachRead(int level, Scenario scenario) throws Exception {
     int readNumber = 0;
-    Scene scene;
+    Fixture fixture;
     do {
-      scene = new Scene(level, ++readNumber);
+      fixture = new Fixture(level, ++readNumber);
       try {
-        story.play(scene);
+        scenario.run(fixture);
       } catch (AssertionError failure) {
         throw new AssertionError("interrupted at read " + readNumber, failure);
       }
-    } while (scene.wasInterrupted());
+    } while (fixture.wasInterrupted());
     assertThat(readNumber).isGreaterThan(2);
   }
 
   /** A store with one object, whose work is interrupted at one read from its provider. */
-  private static final class Scene {
+  private static final class Fixture {
     final MemoryProvider provider = new MemoryProvider();
     final SmallStore store;
     volatile boolean hasAskedForLock;
     private final AtomicInteger readsLeft;
 
-    Scene(int level, int readNumber) throws IOException {
+    Fixture(int level, int readNumber) throws IOException {
       readsLeft = new AtomicInteger(readNumber);
       store = SmallStore.empty(provider, KEY, level).withBucket(Versioning.ENABLED);
       store.put("ledger", "first");

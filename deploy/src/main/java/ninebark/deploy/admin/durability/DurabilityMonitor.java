@@ -333,7 +333,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
 
   /**
    * Returns a function that describes the durability of a storage class in one sentence. All its
-   * sentences are about the present state, so that they agree even while disks come online.
+   * sentences describe the state at the time of this call, so that they agree even while disks come
+   * online.
    */
   public UnaryOperator<String> sentences() {
     var now = snapshot();
