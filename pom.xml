@@ -6,7 +6,7 @@
 
   <groupId>ninebark</groupId>
   <artifactId>ninebark</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Ninebark</name>
   <description>A self-hosted, S3-compatible, erasure-coded distributed object store</description>
