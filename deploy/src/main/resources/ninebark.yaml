@@ -109,6 +109,8 @@ gateway:
     cors-origins: []
     # Serve the metrics without a token, at /minio/v2/metrics/cluster of the S3 endpoint.
     public-metrics: false
+    # The key /a in a request means the object a, unless an object is stored under /a. Set it for applications that used such keys with MinIO.
+    drop-leading-slashes: false
   # LDAP server for logins, see deploy/docs/guides/USERS.md: {url: "ldaps://...", user: "uid=%s,ou=people,dc=...", groups: "ou=groups,dc=..."}.
   ldap: null
   # OpenID Connect provider for logins to the console, see deploy/docs/start/CONSOLE.md: {issuer: "https://...", client-id: "...", client-secret: "...", role: "arn:..."}.

@@ -337,6 +337,13 @@ final class ServerCommand implements Callable<Integer> {
         out.print(StartupText.of(store, sinceStart(), Terminal.isPresent()));
       }
       out.flush();
+      if (!quiet && Profile.of(environment) == Profile.MINIO) {
+        // Earlier releases of MinIO print these lines on standard output, later ones on standard
+        // error.
+        for (var stream : List.of(out, spec.commandLine().getErr())) {
+          stream.append(StartupText.ofMinio(store)).flush();
+        }
+      }
       ServiceManager.notifyReady(System.getenv());
       Thread.ofVirtual().start(() -> logCodec(store));
       boolean isStopping = signal.await();

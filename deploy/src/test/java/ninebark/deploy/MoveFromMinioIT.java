@@ -118,7 +118,7 @@ class MoveFromMinioIT {
 
         assertThat(output(migrate(minio, store), 3))
             .containsPattern("WARM +1 +1.0 MiB")
-            .contains("mc ilm tier add TYPE ALIAS WARM");
+            .contains("mc ilm tier add TYPE ALIAS WARM", "drop-leading-slashes");
         assertThat(after.getObjectAsBytes(r -> r.bucket("logs").key("a")).asByteArray())
             .isEqualTo(body);
         assertThat(after.getBucketLifecycleConfiguration(r -> r.bucket("logs")).rules())

@@ -526,13 +526,23 @@ class ReplicationTest {
     }
     var key = first.createKmsKey();
     source.putObject(
-        r -> r.bucket(BUCKET).key("key").serverSideEncryption("aws:kms").ssekmsKeyId(key),
+        r ->
+            r.bucket(BUCKET)
+                .key("key")
+                .serverSideEncryption("aws:kms")
+                .ssekmsKeyId(key)
+                .ssekmsEncryptionContext("eyJhIjoiYiJ9"),
         RequestBody.fromString("text"));
 
     replicate(first, "start", "--to", toSecond.address().toString());
 
     Await.await(TIMEOUT, () -> versions(target).size() == 3);
     assertThat(head(target, "key").ssekmsKeyId()).isEqualTo(key);
+    assertThat(
+            head(target, "key")
+                .sdkHttpResponse()
+                .firstMatchingHeader("x-amz-server-side-encryption-context"))
+        .contains("eyJhIjoiYiJ9");
     assertThat(head(target, "default").serverSideEncryptionAsString()).isEqualTo("aws:kms");
     assertThat(head(target, "default").ssekmsKeyId())
         .isEqualTo(head(source, "default").ssekmsKeyId());

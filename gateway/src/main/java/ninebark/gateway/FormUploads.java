@@ -39,7 +39,11 @@ record FormUploads(SignatureVerifier verifier, Optional<LegacyVerifier> legacy, 
       Optional<RequestOrigin.Signature> signature,
       String key,
       Headers headers,
-      Payload payload) {}
+      Payload payload) {
+    Upload withKey(String other) {
+      return new Upload(principal, signature, other, headers, payload);
+    }
+  }
 
   FormUploads with(AccessKeys keys) {
     return new FormUploads(

@@ -42,6 +42,7 @@ import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.operation.Operation;
 import ninebark.gateway.s3.parameter.CorsHeaders;
+import ninebark.gateway.s3.parameter.LeadingSlashes;
 import ninebark.gateway.s3.parameter.ObjectMetadata;
 import ninebark.gateway.services.ServiceRequests;
 import ninebark.metadata.Bucket;
@@ -87,6 +88,7 @@ final class RequestPipeline implements HttpService {
   private final AnonymousRequests anonymous;
   private final SmallUploads smallUploads;
   private final AmbiguousHosts ambiguousHosts;
+  private final LeadingSlashes slashes;
 
   RequestPipeline(
       GatewayConfig config,
@@ -115,6 +117,7 @@ final class RequestPipeline implements HttpService {
     this.recorder = recorder;
     this.responses = new Responses(authorizer, recorder.runningReads(), new LongResponses());
     this.anonymous = new AnonymousRequests(handlers, authorizer, rates, memory, responses);
+    this.slashes = new LeadingSlashes(handlers.backend());
     this.smallUploads = new SmallUploads(authorizer);
     this.ambiguousHosts = new AmbiguousHosts(config.baseDomains(), authorizer);
     this.slowOperationResponse =
@@ -243,18 +246,36 @@ final class RequestPipeline implements HttpService {
         verified.map(VerifiedSignature::presigned).orElse(false)
             ? PayloadDecoder.withHoisted(exchange.headers(), query)
             : exchange.headers();
-    var received =
+    var resolved = slashes.resolve(address, query, headers);
+    accessRecord.key = resolved.key().orElse("");
+    authorizeAndRun(
         new Received(
-            exchange, accessRecord, operation, address, query, headers, identityEpoch, now);
-    var signature = verified;
-    if (SmallUploads.isSmallUpload(operation, exchange, headers)) {
+            exchange,
+            accessRecord,
+            operation,
+            resolved,
+            query,
+            slashes.resolve(headers),
+            identityEpoch,
+            now),
+        verified);
+  }
+
+  private void authorizeAndRun(Received received, Optional<VerifiedSignature> signature)
+      throws IOException {
+    var exchange = received.exchange();
+    var accessRecord = received.accessRecord();
+    var operation = received.operation();
+    var address = received.address();
+    var query = received.query();
+    if (SmallUploads.isSmallUpload(operation, exchange, received.headers())) {
       responses.send(
           exchange,
           accessRecord,
           smallUploads.run(
               address.bucket(),
               requestedObject(operation, address, query),
-              identityEpoch,
+              received.identityEpoch(),
               (state, payload) -> authorize(received, signature, state, payload).run(handlers)));
       return;
     }
@@ -531,7 +552,8 @@ final class RequestPipeline implements HttpService {
     var bucket = authorizer.findBucket(name);
     accessRecord.existingBucket = Optional.of(bucket);
     var now = clock.instant();
-    var form = forms.open(fields, exchange, name, now);
+    var sent = forms.open(fields, exchange, name, now);
+    var form = sent.withKey(slashes.resolve(bucket, sent.key()));
     accessRecord.key = form.key();
     identify(exchange, accessRecord, form.principal());
     accessRecord.accessKeyId = Authentication.accessKeyId(form.principal());

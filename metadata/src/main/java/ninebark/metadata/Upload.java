@@ -13,7 +13,8 @@ import ninebark.storagenode.StripeOwner;
  * @param tags of the completed object
  * @param grants access control list of the completed object
  * @param lock of the completed object, as requested by the client
- * @param requested headers of the request that created it, which policies also test for its parts
+ * @param requested headers of the request that created it, which policies also test for its parts,
+ *     and its condition
  */
 public record Upload(
     ObjectKey key,

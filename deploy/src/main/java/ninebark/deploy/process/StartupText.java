@@ -77,6 +77,12 @@ public final class StartupText {
     return text.toString();
   }
 
+  /** Returns the lines by which MinIO announces that it is ready. Test set-ups wait for them. */
+  public static String ofMinio(Store store) {
+    return "API: %s%nWebUI: %s%n"
+        .formatted(store.url(store.address()), store.url(store.adminAddress()));
+  }
+
   private static void secret(StringBuilder text, Store store, boolean terminal) {
     var credentials = store.credentials();
     switch (credentials.source()) {

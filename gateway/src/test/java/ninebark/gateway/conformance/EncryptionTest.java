@@ -2,6 +2,7 @@ package ninebark.gateway.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -10,6 +11,7 @@ import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.metadata.Command;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -39,7 +41,7 @@ class EncryptionTest {
   private static SignedHttp http;
 
   @BeforeAll
-  static void open() {
+  static void open() throws IOException {
     // The client counts as a proxy that received the requests by HTTPS.
     store =
         TestStore.start(
@@ -48,6 +50,7 @@ class EncryptionTest {
                     config,
                     "http",
                     Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))));
+    store.index.submit(new Command.RaiseFeatureLevel(3));
     http = SignedHttp.root(store);
     http.put("/encrypted", "");
   }
@@ -217,5 +220,77 @@ class EncryptionTest {
             ? new String[] {SSE + ": " + algorithm}
             : new String[] {SSE + ": " + algorithm, SSE + "-aws-kms-key-id: " + kmsKey};
     assertThat(http.put("/encrypted/impossible", "x", headers).outcome()).isEqualTo(outcome);
+  }
+
+  private static String context(String json) {
+    return SSE
+        + "-context: "
+        + Base64.getEncoder()
+            .encodeToString(json.replace('`', '"').getBytes(StandardCharsets.UTF_8));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "aws:kms|{}|200",
+        "aws:kms|null|200",
+        "AES256|{}|200",
+        "aws:kms|{`a`: `ü`}|200",
+        "AES256|{`a`: `b`}|400",
+        "aws:kms|{`a`: 1}|400",
+        "aws:kms|[]|400",
+        "aws:kms|{|400",
+        "aws:kms|{`a`: `b`, `a`: `c`}|400",
+        "aws:kms|{`AWS:s3:arn`: `forged`}|400"
+      })
+  void a_context_is_empty_or_has_strings_for_a_kms_key(String algorithm, String json, int status) {
+    assertThat(http.put("/encrypted/context", "x", SSE + ": " + algorithm, context(json)).status())
+        .isEqualTo(status);
+  }
+
+  @Test
+  void the_policy_of_a_key_tests_the_context_at_each_use() {
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [
+         {"Effect": "Allow", "Principal": {"AWS": "ACCOUNT"}, "Action": "kms:*", "Resource": "*"},
+         {"Effect": "Deny", "Principal": "*", "Action": ["kms:Decrypt", "kms:GenerateDataKey"],
+          "Resource": "*", "Condition": {"StringNotEquals": {"kms:EncryptionContext:team": "red"}}}]}
+        """
+            .replace("ACCOUNT", TestStore.ROOT.number());
+    try (var kms = kms()) {
+      var id = kms.createKey(r -> r.policy(policy)).keyMetadata().keyId();
+      String[] red = {SSE + ": aws:kms", SSE + "-aws-kms-key-id: " + id, context("{`team`:`red`}")};
+      var blue = context("{`team`:`blue`}");
+      assertThat(http.put("/encrypted/red", "x", red[0], red[1]).status()).isEqualTo(403);
+      assertThat(http.put("/encrypted/red", "x", red[0], red[1], blue).status()).isEqualTo(403);
+      assertThat(http.put("/encrypted/red", "x", red).header(SSE + "-context"))
+          .isEqualTo("eyJ0ZWFtIjoicmVkIn0=");
+      assertThat(http.get("/encrypted/red").text()).isEqualTo("x");
+
+      var upload = http.post("/encrypted/red?uploads", "", red).element("UploadId");
+      for (var other : List.of(blue, SSE + "-aws-kms-key-id: alias/aws/s3")) {
+        assertThat(TestBuckets.complete(http, "/encrypted/red", upload, other).status())
+            .isEqualTo(400);
+      }
+      assertThat(TestBuckets.complete(http, "/encrypted/red", upload, key(BOB)).status())
+          .isEqualTo(400);
+      assertThat(TestBuckets.complete(http, "/encrypted/red", upload, red).status()).isEqualTo(200);
+      assertThat(http.get("/encrypted/red").text()).isEqualTo("part");
+
+      kms.putKeyPolicy(r -> r.keyId(id).policy(policy.replace("red", "blue")));
+      assertThat(http.get("/encrypted/red").status()).isEqualTo(403);
+      assertThat(
+              http.put(
+                      "/encrypted/blue",
+                      "",
+                      "x-amz-copy-source: encrypted/red",
+                      red[0],
+                      red[1],
+                      blue)
+                  .status())
+          .isEqualTo(403);
+    }
   }
 }

@@ -194,7 +194,7 @@ class MetadataTest {
   @ParameterizedTest
   @CsvSource({
     "x-amz-write-offset-bytes: 1",
-    "x-amz-server-side-encryption-context: e30=",
+    "x-amz-server-side-encryption-unknown: 1",
     "x-amz-rename-source: metadata/k",
     "x-amz-copy-source-if-match: \"x\"",
     "x-amz-copy-source-if-spoken-to: no",

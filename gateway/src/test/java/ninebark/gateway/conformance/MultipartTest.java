@@ -2,6 +2,7 @@ package ninebark.gateway.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,6 +13,7 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.metadata.Command;
 import ninebark.metadata.Versioning;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,8 +44,9 @@ class MultipartTest {
   private static SignedHttp http;
 
   @BeforeAll
-  static void open() {
+  static void open() throws IOException {
     store = TestStore.start();
+    store.index.submit(new Command.RaiseFeatureLevel(3));
     http = SignedHttp.root(store);
     TestBuckets.make(http, "parts");
     TestBuckets.make(http, "uploads");
@@ -760,5 +763,81 @@ class MultipartTest {
     assertThat(
             complete("/begun-before/k", upload, List.of(line(1, etag))).header("x-amz-version-id"))
         .isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a,false,nothing,accept: *,200,part",
+    "b,true,nothing,accept: *,200,part",
+    "c,false,put,accept: *,412 PreconditionFailed,rival",
+    "d,true,put,accept: *,412 PreconditionFailed,rival",
+    "e,true,put,if-match: *,412 PreconditionFailed,rival",
+    "f,true,nothing,if-none-match: *,412 PreconditionFailed,old",
+    "g,true,delete,accept: *,404 NoSuchKey,NoSuchKey"
+  })
+  void a_condition_at_the_start_is_enforced_at_the_end(
+      String key, boolean exists, String meanwhile, String atEnd, String outcome, String content) {
+    var target = "/parts/condition-" + key;
+    var upload =
+        create(
+            target,
+            exists ? "if-match: " + http.put(target, "old").header("etag") : "if-none-match: *");
+    switch (meanwhile) {
+      case "put" -> http.put(target, "rival");
+      case "delete" -> http.delete(target);
+      default -> {}
+    }
+    assertThat(TestBuckets.complete(http, target, upload, atEnd).outcome()).isEqualTo(outcome);
+    assertThat(http.get(target).text()).contains(content);
+  }
+
+  @Test
+  void a_false_condition_starts_no_upload() {
+    for (var condition : List.of("if-none-match: *", "if-match: " + NOBODY)) {
+      assertThat(http.post("/parts/source?uploads", "", condition).status()).isEqualTo(412);
+    }
+  }
+
+  @Test
+  void policies_see_the_condition_at_the_start() {
+    TestBuckets.make(http, "write-once");
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [
+         {"Effect": "Allow", "Action": "s3:PutObject", "Principal": {"AWS": "%s"},
+          "Resource": "arn:aws:s3:::write-once/*"},
+         {"Effect": "Deny", "Action": "s3:PutObject", "Principal": "*",
+          "Resource": "arn:aws:s3:::write-once/*", "Condition": {
+           "Null": {"s3:if-none-match": "true"}, "Bool": {"s3:ObjectCreationOperation": "true"}}}]}
+        """
+            .formatted(TestStore.OTHER.value());
+    assertThat(http.put("/write-once?policy", policy).status()).isEqualTo(204);
+    var target = "/write-once/k";
+    assertThat(TestBuckets.complete(http, target, create(target)).status()).isEqualTo(403);
+    assertThat(TestBuckets.complete(http, target, create(target, "if-none-match: *")).status())
+        .isEqualTo(200);
+    var writer = SignedHttp.other(store);
+    assertThat(writer.post(target + "?uploads", "").status()).isEqualTo(200);
+    assertThat(writer.post(target + "?uploads", "", "if-match: " + NOBODY).status())
+        .as("a guess of the content by a caller who may not read")
+        .isEqualTo(403);
+  }
+
+  @Test
+  @OneServerOnly("a new index on servers has the newest feature level")
+  void headers_that_older_gateways_would_ignore_wait_for_the_end_of_the_upgrade()
+      throws IOException {
+    try (var upgrading = TestStore.start()) {
+      upgrading.index.submit(new Command.RaiseFeatureLevel(2));
+      var client = SignedHttp.root(upgrading);
+      TestBuckets.make(client, "early");
+      for (var header :
+          List.of("if-none-match: *", "x-amz-server-side-encryption-context: eyJhIjoiYiJ9")) {
+        var refused =
+            client.post("/early/k?uploads", "", header, "x-amz-server-side-encryption: aws:kms");
+        assertThat(refused.status()).isEqualTo(501);
+        assertThat(refused.text()).contains("upgrade finish");
+      }
+    }
   }
 }

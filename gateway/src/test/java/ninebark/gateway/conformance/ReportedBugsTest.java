@@ -91,13 +91,15 @@ class ReportedBugsTest {
     "AES256,aws:kms,400 InvalidArgument",
     "aws:kms,AES256,400 InvalidArgument"
   })
-  void a_part_may_repeat_the_encryption_of_its_upload(
+  void parts_and_completion_may_repeat_the_encryption_of_their_upload(
       String ofUpload, String ofPart, String outcome) {
     var header = "x-amz-server-side-encryption: ";
     var upload = http.post("/plain/encrypted?uploads", "", header + ofUpload).element("UploadId");
     var part = "/plain/encrypted?partNumber=1&uploadId=" + upload;
     assertThat(http.put(part, "x", header + ofPart).outcome()).isEqualTo(outcome);
     assertThat(http.put(part, "", header + ofPart, "x-amz-copy-source: plain/source").outcome())
+        .isEqualTo(outcome);
+    assertThat(TestBuckets.complete(http, "/plain/encrypted", upload, header + ofPart).outcome())
         .isEqualTo(outcome);
   }
 

@@ -49,4 +49,18 @@ final class TestBuckets {
     new Random(seed).nextBytes(bytes);
     return bytes;
   }
+
+  /** Uploads the only part of an upload, and then completes the upload with these headers. */
+  static SignedHttp.Response complete(
+      SignedHttp http, String path, String upload, String... headers) {
+    var target = path + "?uploadId=" + upload;
+    var part = http.put(target + "&partNumber=1", "part");
+    assertThat(part.outcome()).isEqualTo("200");
+    return http.post(
+        target,
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"
+            + part.header("etag")
+            + "</ETag></Part></CompleteMultipartUpload>",
+        headers);
+  }
 }

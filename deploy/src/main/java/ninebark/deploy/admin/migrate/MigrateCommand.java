@@ -63,6 +63,12 @@ public final class MigrateCommand implements Callable<Integer> {
   private static final Set<String> UNFINISHED =
       Set.of(MigrationHeader.COPYING, MigrationHeader.READ_THROUGH);
 
+  /** No listing shows whether applications use such keys, so this is printed for every MinIO. */
+  private static final String SLASH_WARNING =
+      "Warning: MinIO stores the key /a/b as a/b. Applications that use keys with a leading slash"
+          + " find their copied objects only if the new store is the -minio image, or has the"
+          + " setting gateway.minio-compatibility.drop-leading-slashes.";
+
   @Mixin private StoreOptions stores = new StoreOptions();
 
   @Option(
@@ -136,6 +142,9 @@ public final class MigrateCommand implements Callable<Integer> {
       report(
           Amounts.count(migration.buckets().size(), "bucket")
               + " created or found in the new store");
+      if (BucketCopier.hasMinioApi(from)) {
+        report(SLASH_WARNING);
+      }
       if (!confirmsDownload(MinioTiers.missing(from, to, migration.buckets()))) {
         report("ninebark: no object was copied");
         return ExitCode.SOFTWARE;

@@ -28,6 +28,8 @@ public enum Profile {
           List.of(),
           "gateway.minio-compatibility.bucket-defaults",
           true,
+          "gateway.minio-compatibility.drop-leading-slashes",
+          true,
           "gateway.minio-compatibility.cors-origins",
           List.of("*")));
 

@@ -36,7 +36,7 @@ public sealed interface ReplicaRecord {
   /**
    * An object as the index of the source has it.
    *
-   * @param headers system and user metadata
+   * @param headers system and user metadata, and the encryption context
    * @param kmsKey the name of its KMS key at the target
    */
   record Version(

@@ -20,6 +20,7 @@ final class ConditionalHeaders {
       EnumSet.of(
           S3Operation.PUT_OBJECT,
           S3Operation.COPY_OBJECT,
+          S3Operation.CREATE_MULTIPART_UPLOAD,
           S3Operation.COMPLETE_MULTIPART_UPLOAD,
           S3Operation.RENAME_OBJECT);
   private static final Set<S3Operation> COPIES =

@@ -125,7 +125,7 @@ public final class Conditions {
   }
 
   /**
-   * Returns the precondition of PutObject, CopyObject or CompleteMultipartUpload, which the index
+   * Returns the precondition of PutObject, CopyObject or a multipart upload, which the index
    * evaluates at commit. Conditions that S3 does not support there are refused, not ignored.
    */
   public static Precondition writePrecondition(Headers headers) {

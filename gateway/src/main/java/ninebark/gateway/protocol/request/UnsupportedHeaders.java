@@ -79,11 +79,16 @@ public final class UnsupportedHeaders {
             S3Operation.PUT_OBJECT, S3Operation.COPY_OBJECT, S3Operation.CREATE_MULTIPART_UPLOAD);
     supportedBy.put("x-amz-tagging", writes);
     supportedBy.put("x-amz-website-redirect-location", writes);
-    // Some clients repeat the encryption of an upload with each of its parts.
-    var encrypted = EnumSet.of(S3Operation.UPLOAD_PART, S3Operation.UPLOAD_PART_COPY);
+    // Some clients repeat the encryption of an upload with each of its parts, and at its end.
+    var encrypted =
+        EnumSet.of(
+            S3Operation.UPLOAD_PART,
+            S3Operation.UPLOAD_PART_COPY,
+            S3Operation.COMPLETE_MULTIPART_UPLOAD);
     encrypted.addAll(writes);
     supportedBy.put("x-amz-server-side-encryption", encrypted);
     supportedBy.put("x-amz-server-side-encryption-aws-kms-key-id", encrypted);
+    supportedBy.put("x-amz-server-side-encryption-context", encrypted);
     supportedBy.put("x-amz-server-side-encryption-bucket-key-enabled", encrypted);
     var withKey =
         Set.of(

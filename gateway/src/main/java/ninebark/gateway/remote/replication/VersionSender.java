@@ -21,10 +21,11 @@ import ninebark.gateway.protocol.replica.ReplicaRecord.Body;
 import ninebark.gateway.protocol.replica.ReplicaRecord.Version;
 import ninebark.gateway.protocol.request.ReplicaHeader;
 import ninebark.gateway.remote.copy.Throttle;
+import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.backend.StoredBytes;
-import ninebark.gateway.s3.parameter.ObjectMetadata;
+import ninebark.gateway.s3.parameter.ReplicaCheck;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.metadata.AnnotationInfo;
 import ninebark.metadata.Bucket;
@@ -129,7 +130,7 @@ record VersionSender(
         new Body(info.etag(), info.length(), info.checksums()),
         storageClass,
         info.owner(),
-        info.headers().stream().filter(each -> ObjectMetadata.isMetadata(each.name())).toList(),
+        info.headers().stream().filter(each -> ReplicaCheck.isReplicated(each)).toList(),
         kmsKey,
         info.tags(),
         info.grants(),
@@ -162,7 +163,8 @@ record VersionSender(
     var kmsKey = EncryptionHeaders.kmsKey(info.headers());
     if (kmsKey.isPresent()) {
       try {
-        return stored.withKmsKey(bucket.owner(), kmsKey.get());
+        return stored.withKmsKey(
+            bucket.owner(), kmsKey.get(), EncryptionContext.among(info.headers()));
       } catch (S3Exception unusable) {
         throw new MissingKeyException("its KMS key cannot be used: " + unusable.message());
       }

@@ -9,6 +9,7 @@ import ninebark.gateway.access.AccountSettings;
 import ninebark.gateway.access.Accounts;
 import ninebark.gateway.access.PrincipalNames;
 import ninebark.gateway.events.destination.Destinations;
+import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketDocuments;
 import ninebark.gateway.record.BucketLogs;
@@ -104,6 +105,18 @@ public record Backend(
   /** Returns all accounts. */
   public Accounts accounts() {
     return accountSettings.accounts();
+  }
+
+  /**
+   * Refuses a header that gateways below a feature level would not enforce in later requests, as
+   * long as the store may have such gateways.
+   */
+  public void requireLevel(int level, String header) throws IOException {
+    if (query(new Query.ReadFeatureLevel()) < level) {
+      throw S3Error.NOT_IMPLEMENTED
+          .because("This request supports " + header + " only after 'ninebark upgrade finish'.")
+          .with("Header", header);
+    }
   }
 
   public <R> R query(Query<R> query) throws IOException {

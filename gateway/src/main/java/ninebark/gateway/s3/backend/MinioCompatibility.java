@@ -10,11 +10,16 @@ import java.util.List;
  * @param corsOrigins origins whose web pages may use buckets without CORS rules; each may contain
  *     one wildcard
  * @param publicMetrics true if the S3 endpoint serves the metrics at MinIO's paths without a token
+ * @param dropLeadingSlashes true if the key {@code /a} in a request means the object {@code a}
  */
 public record MinioCompatibility(
-    boolean bucketDefaults, List<String> corsOrigins, boolean publicMetrics) {
+    boolean bucketDefaults,
+    List<String> corsOrigins,
+    boolean publicMetrics,
+    boolean dropLeadingSlashes) {
   /** The behaviour of S3. */
-  public static final MinioCompatibility DEFAULT = new MinioCompatibility(false, List.of(), false);
+  public static final MinioCompatibility DEFAULT =
+      new MinioCompatibility(false, List.of(), false, false);
 
   public MinioCompatibility {
     corsOrigins = List.copyOf(corsOrigins);

@@ -34,7 +34,8 @@ public interface ObjectKeys {
    * @throws ninebark.gateway.http.error.S3Exception {@code AccessDenied}, {@code
    *     KMS.NotFoundException}, {@code KMS.DisabledException}, {@code KMS.KMSInvalidStateException}
    */
-  EncryptionKey forWriting(S3Request request, String requested) throws IOException;
+  EncryptionKey forWriting(S3Request request, String requested, EncryptionContext context)
+      throws IOException;
 
   /**
    * Returns the key of an object that a request reads. The principal needs {@code kms:Decrypt}.
@@ -42,8 +43,10 @@ public interface ObjectKeys {
    * @param arn the key of the object
    * @throws ninebark.gateway.http.error.S3Exception as {@link #forWriting}
    */
-  EncryptionKey forReading(S3Request request, String arn) throws IOException;
+  EncryptionKey forReading(S3Request request, String arn, EncryptionContext context)
+      throws IOException;
 
   /** Returns the key of an object that the store itself reads for the root user of an account. */
-  EncryptionKey forReading(AccountId reader, String arn) throws IOException;
+  EncryptionKey forReading(AccountId reader, String arn, EncryptionContext context)
+      throws IOException;
 }

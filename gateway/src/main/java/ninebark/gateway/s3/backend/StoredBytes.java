@@ -15,8 +15,9 @@ public record StoredBytes(Stripes stripes, DataCipher cipher, ObjectKeys kmsKeys
    * @param reader the account that the policy of the key must allow to decrypt
    * @throws ninebark.gateway.http.error.S3Exception as {@link ObjectKeys#forWriting}
    */
-  public StoredBytes withKmsKey(AccountId reader, String arn) throws IOException {
-    var other = cipher.with(kmsKeys.forReading(reader, arn).secret());
+  public StoredBytes withKmsKey(AccountId reader, String arn, EncryptionContext context)
+      throws IOException {
+    var other = cipher.with(kmsKeys.forReading(reader, arn, context).secret());
     return new StoredBytes(stripes.with(other), other, kmsKeys);
   }
 

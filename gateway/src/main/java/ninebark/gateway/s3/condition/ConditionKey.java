@@ -198,11 +198,11 @@ public enum ConditionKey {
   IF_MATCH(
       "s3:if-match",
       Set.of(PUT_OBJECT, COPY_OBJECT, COMPLETE_MULTIPART_UPLOAD, POST_OBJECT, DELETE_OBJECT),
-      header("if-match")),
+      condition("if-match")),
   IF_NONE_MATCH(
       "s3:if-none-match",
       Set.of(PUT_OBJECT, COPY_OBJECT, COMPLETE_MULTIPART_UPLOAD, POST_OBJECT),
-      header("if-none-match")),
+      condition("if-none-match")),
   /** False for the operations of a multipart upload that create no object. */
   OBJECT_CREATION(
       "s3:ObjectCreationOperation",
@@ -486,6 +486,12 @@ public enum ConditionKey {
 
   private static Values header(String name) {
     return optional(source -> source.headers().first(name));
+  }
+
+  /** Returns a condition of the request, or else of the upload that it completes. */
+  private static Values condition(String name) {
+    return optional(
+        source -> source.headers().first(name).or(() -> attributes(source).first(name)));
   }
 
   /** Returns an attribute of the written object, which a request can set by a header. */

@@ -32,6 +32,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.PartInfo;
+import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upload;
@@ -63,6 +64,7 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
       return completed(
           request, completed, checksumsOfCompleted(request, completed), Headers.builder());
     }
+    ObjectEncryption.checkRepeated(request, backend, upload.get().headers());
     var parts = selectParts(requestedParts, storedParts(request, upload.get()), upload.get());
     var checksums = checksums(request, upload.get(), parts);
     checkSize(request, parts);
@@ -78,7 +80,7 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
                 .toList(),
             imported.flatMap(ImportHeaders::etag).orElseGet(() -> etag(parts)),
             checksums,
-            precondition,
+            withConditionOf(upload.get(), precondition),
             imported.map(ImportHeaders::version));
     return switch (backend.submit(command)) {
       case Reply.CompleteUpload.Completed completed -> {
@@ -102,6 +104,14 @@ record CompleteMultipartUpload(Backend backend) implements Operation {
       case Reply.CompleteUpload.NoSuchKey() -> throw request.noSuchKey();
       case Reply.OutOfOrder() -> throw ImportHeaders.outOfOrder();
     };
+  }
+
+  /** Adds the condition with which the upload began to that of this request. */
+  private static Precondition withConditionOf(Upload upload, Precondition own) {
+    var headers = Headers.builder();
+    upload.requested().forEach(each -> headers.add(each.name(), each.value()));
+    var kept = Conditions.writePrecondition(headers.build());
+    return kept instanceof Precondition.None ? own : new Precondition.AllOf(List.of(kept, own));
   }
 
   private List<RequestedPart> requestedParts(S3Request request) throws IOException {

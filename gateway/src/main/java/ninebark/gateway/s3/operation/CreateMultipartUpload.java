@@ -1,12 +1,14 @@
 package ninebark.gateway.s3.operation;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.digest.Checksums;
+import ninebark.gateway.protocol.request.Conditions;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.S3Response;
 import ninebark.gateway.s3.backend.Backend;
@@ -23,11 +25,15 @@ import ninebark.gateway.s3.parameter.ObjectTags;
 import ninebark.gateway.s3.parameter.RequestedUpload;
 import ninebark.metadata.Checksum;
 import ninebark.metadata.Command;
+import ninebark.metadata.Header;
+import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.Upload;
 
 /** POST /bucket/key?uploads. */
 record CreateMultipartUpload(Backend backend) implements Operation {
+  private static final int CONDITION_LEVEL = 3;
+
   @Override
   public S3Response handle(S3Request request) throws IOException {
     var bucket = request.bucket();
@@ -37,6 +43,8 @@ record CreateMultipartUpload(Backend backend) implements Operation {
     var lifecycle = LifecycleHeaders.of(request, backend);
     var encryption = ObjectEncryption.requested(request, backend);
     var imported = ImportHeaders.of(request, backend);
+    var requested = new ArrayList<>(ConditionKey.attributesOfUpload(request.headers()));
+    condition(request).ifPresent(requested::add);
     var command =
         new Command.CreateUpload(
             bucket.id(),
@@ -52,7 +60,7 @@ record CreateMultipartUpload(Backend backend) implements Operation {
             tags,
             acl.grants(),
             LockHeaders.of(request, backend),
-            ConditionKey.attributesOfUpload(request.headers()));
+            requested);
     return switch (backend.submit(command)) {
       case Reply.CreateUpload.Created(var upload) -> {
         var xml = XmlWriter.document("InitiateMultipartUploadResult", 512);
@@ -73,6 +81,22 @@ record CreateMultipartUpload(Backend backend) implements Operation {
       case Reply.CreateUpload.NoSuchBucket() -> throw request.noSuchBucket();
       case Reply.QuotaExceeded(var excess) -> throw QuotaCheck.exceeded(excess);
     };
+  }
+
+  /**
+   * Evaluates the request's condition, and returns its header, which the upload keeps so that its
+   * completion evaluates it again. MinIO's library for Go sends a condition only here.
+   */
+  private Optional<Header> condition(S3Request request) throws IOException {
+    var precondition = Conditions.writePrecondition(request.headers());
+    if (precondition instanceof Precondition.None) {
+      return Optional.empty();
+    }
+    var name = request.headers().has("if-match") ? "if-match" : "if-none-match";
+    backend.requireLevel(CONDITION_LEVEL, name);
+    backend.authorizer().authorizeCondition(request, precondition);
+    PutObject.checkPreconditionEarly(backend, request, precondition);
+    return request.headers().first(name).map(value -> new Header(name, value));
   }
 
   private static Optional<Upload.ChecksumChoice> checksumChoice(Headers headers) {

@@ -18,6 +18,7 @@ import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.ClientDigests;
 import ninebark.gateway.s3.backend.Limits;
 import ninebark.gateway.s3.backend.RequestDocument;
+import ninebark.gateway.s3.parameter.LeadingSlashes;
 import ninebark.gateway.s3.parameter.LockHeaders;
 import ninebark.gateway.s3.parameter.RequestedVersion;
 import ninebark.metadata.Command;
@@ -132,7 +133,7 @@ record DeleteObjects(Backend backend) implements Operation {
 
   private Entry entry(S3Request request, XmlElement object, boolean bypass) throws IOException {
     object.only("Key", "VersionId", "ETag", "LastModifiedTime", "Size");
-    var key = object.required("Key");
+    var key = new LeadingSlashes(backend).resolve(request.bucket(), object.required("Key"));
     var version = object.optional("VersionId").filter(text -> !text.isEmpty());
     try {
       if (key.isEmpty()) {

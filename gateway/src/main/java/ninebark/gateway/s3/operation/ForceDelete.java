@@ -12,6 +12,7 @@ import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.parameter.LeadingSlashes;
 import ninebark.gateway.s3.parameter.LockHeaders;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
@@ -29,7 +30,7 @@ import ninebark.metadata.Versioning;
  * key and of all keys below it. Each version is authorized like a deletion of its own.
  */
 record ForceDelete(Backend backend) {
-  private static final String HEADER = "x-minio-force-delete";
+  private static final String HEADER = LeadingSlashes.FORCE_DELETE;
   private static final int PAGE = 1000;
 
   /** Clients give up after about a minute. */

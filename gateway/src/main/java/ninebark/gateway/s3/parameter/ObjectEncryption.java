@@ -10,12 +10,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
+import ninebark.gateway.http.error.S3Exception;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.digest.BodyDigests;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.document.BucketEncryption;
 import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
+import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.metadata.ETag;
 import ninebark.metadata.EncryptionHeaders;
@@ -55,6 +57,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
       "The multipart upload initiate requested encryption. Subsequent part requests must include"
           + " the appropriate encryption parameters.";
   private static final int KEY_BYTES = 32;
+  private static final int CONTEXT_LEVEL = 3;
   private static final ObjectEncryption STORE = new ObjectEncryption(List.of(), Optional.empty());
 
   public ObjectEncryption {
@@ -63,6 +66,12 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
 
   /** Returns the encryption that a request, or else its bucket, asks for a new object. */
   public static ObjectEncryption requested(S3Request request, Backend backend) throws IOException {
+    var context = EncryptionContext.of(request.headers());
+    return requested(request, backend, context).checked(backend, context);
+  }
+
+  private static ObjectEncryption requested(
+      S3Request request, Backend backend, EncryptionContext context) throws IOException {
     var headers = request.headers();
     var algorithm = headers.first(ALGORITHM);
     var kmsKey = headers.first(KMS_KEY);
@@ -93,7 +102,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
             kmsKey.get());
       }
       return byDefault.usesKms()
-          ? ofKms(request, backend, byDefault.kmsKey().orElse(ObjectKeys.S3_ALIAS))
+          ? ofKms(request, backend, byDefault.kmsKey().orElse(ObjectKeys.S3_ALIAS), context)
           : STORE;
     }
     return switch (algorithm.get()) {
@@ -107,7 +116,7 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
         }
         yield STORE;
       }
-      case KMS -> ofKms(request, backend, kmsKey.orElse(ObjectKeys.S3_ALIAS));
+      case KMS -> ofKms(request, backend, kmsKey.orElse(ObjectKeys.S3_ALIAS), context);
       case "aws:kms:dsse" -> throw S3Error.headerNotImplemented(ALGORITHM + ": aws:kms:dsse");
       default ->
           throw S3Error.invalidArgument(
@@ -116,17 +125,33 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
   }
 
   /** Returns the encryption of a version of another site, whatever the bucket's default is. */
-  static ObjectEncryption ofReplica(S3Request request, Backend backend, Optional<String> kmsKey)
+  static ObjectEncryption ofReplica(
+      S3Request request, Backend backend, Optional<String> kmsKey, EncryptionContext context)
       throws IOException {
-    return kmsKey.isPresent() ? ofKms(request, backend, kmsKey.get()) : STORE;
+    var encryption = kmsKey.isPresent() ? ofKms(request, backend, kmsKey.get(), context) : STORE;
+    return encryption.checked(backend, context);
   }
 
-  private static ObjectEncryption ofKms(S3Request request, Backend backend, String requested)
+  /** Returns this encryption of a new object, unless the requested context would have no effect. */
+  private ObjectEncryption checked(Backend backend, EncryptionContext context) throws IOException {
+    if (!context.isEmpty()) {
+      if (EncryptionHeaders.kmsKey(attributes).isEmpty()) {
+        throw S3Error.INVALID_ARGUMENT.because(
+            "An encryption context needs " + ALGORITHM + ": aws:kms.");
+      }
+      backend.requireLevel(CONTEXT_LEVEL, EncryptionContext.HEADER);
+    }
+    return this;
+  }
+
+  private static ObjectEncryption ofKms(
+      S3Request request, Backend backend, String requested, EncryptionContext context)
       throws IOException {
-    var key = backend.kmsKeys().forWriting(request.recentlyAuthorized(), requested);
-    return new ObjectEncryption(
-        List.of(new Header(ALGORITHM, KMS), new Header(KMS_KEY, key.arn())),
-        Optional.of(key.secret()));
+    var key = backend.kmsKeys().forWriting(request.recentlyAuthorized(), requested, context);
+    var attributes =
+        new ArrayList<>(List.of(new Header(ALGORITHM, KMS), new Header(KMS_KEY, key.arn())));
+    attributes.addAll(context.headers());
+    return new ObjectEncryption(attributes, Optional.of(key.secret()));
   }
 
   /**
@@ -154,7 +179,11 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
         ? new ObjectEncryption(
             EncryptionHeaders.among(stored),
             Optional.of(
-                backend.kmsKeys().forReading(request.recentlyAuthorized(), kmsKey.get()).secret()))
+                backend
+                    .kmsKeys()
+                    .forReading(
+                        request.recentlyAuthorized(), kmsKey.get(), EncryptionContext.among(stored))
+                    .secret()))
         : customer.orElse(STORE);
   }
 
@@ -163,32 +192,51 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
     var _ = checkCustomerKey(request, CUSTOMER, stored, RETRIEVAL_NEEDS_KEY);
   }
 
-  /**
-   * Returns the encryption of an upload's part, which is that of the upload. The request may repeat
-   * the upload's headers, but is refused if it asks for another encryption.
-   */
+  /** Returns the encryption of an upload's part, which is that of the upload. */
   public static ObjectEncryption ofPart(S3Request request, Backend backend, List<Header> ofUpload)
       throws IOException {
+    checkRepeated(request, backend, ofUpload);
     var kmsKey = EncryptionHeaders.kmsKey(ofUpload);
-    var encryption =
-        kmsKey.isPresent()
-            ? ofKms(request, backend, kmsKey.get())
-            : checkCustomerKey(request, CUSTOMER, ofUpload, PART_NEEDS_KEY).orElse(STORE);
+    return kmsKey.isPresent()
+        ? ofKms(request, backend, kmsKey.get(), EncryptionContext.among(ofUpload))
+        : checkCustomerKey(request, CUSTOMER, ofUpload, PART_NEEDS_KEY).orElse(STORE);
+  }
+
+  /**
+   * Checks a request that continues or completes an upload. It may repeat any of the upload's
+   * encryption headers, but is refused if it asks for another encryption.
+   */
+  public static void checkRepeated(S3Request request, Backend backend, List<Header> ofUpload)
+      throws IOException {
     var headers = request.headers();
-    // Without a key, aws:kms repeats only the algorithm, and does not ask for the default key.
-    boolean repeatsAlgorithm =
-        kmsKey.isPresent()
-            && !headers.has(KMS_KEY)
-            && headers.first(ALGORITHM).equals(Optional.of(KMS));
-    if ((headers.has(ALGORITHM) || headers.has(KMS_KEY))
-        && !repeatsAlgorithm
-        && !requested(request, backend).attributes.equals(encryption.attributes)) {
-      throw S3Error.invalidArgument(
-          "A part has the encryption of its upload, but this request asks for another encryption.",
-          ALGORITHM,
-          headers.first(ALGORITHM).orElse(""));
+    var stored = EncryptionHeaders.among(ofUpload);
+    var algorithm = headers.first(ALGORITHM);
+    if (algorithm.isPresent()
+        && !(stored.isEmpty()
+            ? algorithm.get().equals(AES256)
+            : stored.contains(new Header(ALGORITHM, algorithm.get())))) {
+      throw differsFromUpload(headers, ALGORITHM);
     }
-    return encryption;
+    if (!stored.containsAll(EncryptionContext.of(headers).headers())) {
+      throw differsFromUpload(headers, EncryptionContext.HEADER);
+    }
+    var kmsKey = headers.first(KMS_KEY);
+    if (kmsKey.isPresent()
+        && !ofKms(request, backend, kmsKey.get(), EncryptionContext.among(stored))
+            .attributes
+            .equals(stored)) {
+      throw differsFromUpload(headers, KMS_KEY);
+    }
+    if (headers.has(CUSTOMER + CUSTOMER_KEY)) {
+      checkCustomerKey(request, stored);
+    }
+  }
+
+  private static S3Exception differsFromUpload(Headers request, String name) {
+    return S3Error.invalidArgument(
+        "The encryption was chosen when the upload began, but this request asks for another encryption.",
+        name,
+        request.first(name).orElseThrow());
   }
 
   /** Returns the headers that give a new object the key of a stored one, whatever the default. */
@@ -198,7 +246,14 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
         EncryptionHeaders.among(stored).isEmpty()
             ? Headers.builder().add(ALGORITHM, AES256).build()
             : Headers.EMPTY;
-    return EncryptionHeaders.kmsKey(stored).map(ObjectEncryption::withKmsKey).orElse(other);
+    var context = Headers.builder();
+    EncryptionContext.among(stored)
+        .headers()
+        .forEach(each -> context.add(each.name(), each.value()));
+    return EncryptionHeaders.kmsKey(stored)
+        .map(ObjectEncryption::withKmsKey)
+        .orElse(other)
+        .and(context.build());
   }
 
   /** Returns the headers that ask for a KMS key. */

@@ -22,6 +22,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Access;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.gateway.s3.backend.BodyWriter;
+import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Checksum;
@@ -57,6 +58,15 @@ public record ReplicaCheck(Backend backend, S3Request request) {
       ObjectLock lock,
       ObjectEncryption encryption) {}
 
+  /**
+   * Returns true for a stored header that travels with its version. The other headers are
+   * statements of the store, such as the name of the KMS key.
+   */
+  public static boolean isReplicated(Header header) {
+    return ObjectMetadata.isMetadata(header.name())
+        || header.name().equals(EncryptionContext.HEADER);
+  }
+
   /** Checks the record of an object, and authorizes it like a PUT with the same attributes. */
   public Accepted accept(ReplicaRecord.OfObject sent) throws IOException {
     var version = sent.version();
@@ -82,7 +92,9 @@ public record ReplicaCheck(Backend backend, S3Request request) {
     var lock = lock(version.lock());
     var put = sender.withHeaders(attributes(version, storageClass, lock).and(sender.headers()));
     authorizePut(put, version, lock);
-    var encryption = ObjectEncryption.ofReplica(put, backend, version.kmsKey());
+    var encryption =
+        ObjectEncryption.ofReplica(
+            put, backend, version.kmsKey(), EncryptionContext.among(version.headers()));
     var headers = new ArrayList<>(version.headers());
     headers.add(new Header(ReplicationStatus.HEADER, ReplicationStatus.REPLICA));
     return new Accepted(
@@ -243,8 +255,7 @@ public record ReplicaCheck(Backend backend, S3Request request) {
     }
     int characters = 0;
     for (var header : version.headers()) {
-      // Other headers are statements of the store, such as that about the encryption.
-      require(ObjectMetadata.isMetadata(header.name()), "name of metadata");
+      require(isReplicated(header), "name of metadata");
       if (header.name().equals(ObjectMetadata.REDIRECT)) {
         var _ =
             ObjectMetadata.redirect(Headers.builder().add(header.name(), header.value()).build());

@@ -233,7 +233,7 @@ record KmsCall(
     return name ->
         switch (name) {
           case "kms:calleraccount" -> List.of(caller.account().number());
-          case "kms:encryptioncontextkeys" -> List.copyOf(context.keySet());
+
           case "kms:resourcealiases" ->
               key.map(each -> List.copyOf(each.aliases.keySet())).orElse(List.of());
           case "kms:keyspec" -> List.of(KeyActions.KEY_SPEC);
@@ -243,8 +243,6 @@ record KmsCall(
           default -> {
             var pairs =
                 Map.of(
-                    "kms:encryptioncontext:",
-                    context,
                     "aws:requesttag/",
                     tags(),
                     "aws:resourcetag/",
@@ -253,9 +251,22 @@ record KmsCall(
                 .filter(name::startsWith)
                 .findFirst()
                 .map(prefix -> valuesOf(pairs.get(prefix), name.substring(prefix.length())))
-                .orElseGet(() -> global.of(name));
+                .orElseGet(() -> withContext(context, global).of(name));
           }
         };
+  }
+
+  /** Adds the condition keys of an encryption context to other values. */
+  static ConditionValues withContext(SortedMap<String, String> context, ConditionValues others) {
+    var prefix = "kms:encryptioncontext:";
+    return name -> {
+      if (name.equals("kms:encryptioncontextkeys")) {
+        return List.copyOf(context.keySet());
+      }
+      return name.startsWith(prefix)
+          ? valuesOf(context, name.substring(prefix.length()))
+          : others.of(name);
+    };
   }
 
   /** Returns the values of a name that conditions give in lower case. */

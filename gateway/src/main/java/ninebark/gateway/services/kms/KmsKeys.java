@@ -23,6 +23,7 @@ import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.s3.S3Request;
+import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
@@ -64,17 +65,20 @@ public final class KmsKeys implements ObjectKeys {
   }
 
   @Override
-  public EncryptionKey forWriting(S3Request request, String requested) throws IOException {
-    return authorized(request, requested, "kms:GenerateDataKey");
+  public EncryptionKey forWriting(S3Request request, String requested, EncryptionContext context)
+      throws IOException {
+    return authorized(request, requested, context, "kms:GenerateDataKey");
   }
 
   @Override
-  public EncryptionKey forReading(S3Request request, String arn) throws IOException {
-    return authorized(request, arn, "kms:Decrypt");
+  public EncryptionKey forReading(S3Request request, String arn, EncryptionContext context)
+      throws IOException {
+    return authorized(request, arn, context, "kms:Decrypt");
   }
 
   @Override
-  public EncryptionKey forReading(AccountId reader, String arn) throws IOException {
+  public EncryptionKey forReading(AccountId reader, String arn, EncryptionContext context)
+      throws IOException {
     var _ = identities.refresh();
     var account =
         identities.accounts().named(reader.value()).orElseThrow(S3Error.ACCESS_DENIED::exception);
@@ -82,6 +86,7 @@ public final class KmsKeys implements ObjectKeys {
     return authorized(
         ConditionSource.withoutBucket(root, Headers.EMPTY, RequestOrigin.NOT_SENT, Instant.now()),
         arn,
+        context,
         "kms:Decrypt");
   }
 
@@ -95,22 +100,25 @@ public final class KmsKeys implements ObjectKeys {
     return isDefault ? S3_ALIAS : arn;
   }
 
-  private EncryptionKey authorized(S3Request request, String requested, String action)
+  private EncryptionKey authorized(
+      S3Request request, String requested, EncryptionContext context, String action)
       throws IOException {
     return authorized(
         ConditionSource.withoutBucket(
             request.principal(), request.headers(), request.origin(), request.now()),
         requested,
+        context,
         action);
   }
 
-  private EncryptionKey authorized(ConditionSource request, String requested, String action)
+  private EncryptionKey authorized(
+      ConditionSource request, String requested, EncryptionContext context, String action)
       throws IOException {
     if (request.principal() instanceof Principal.Anonymous) {
       throw S3Error.ACCESS_DENIED.because("Requests for objects with a KMS key must be signed.");
     }
     var key = find(request.principal().account(), requested, request.now());
-    authorize(request, key, action);
+    authorize(request, key, context, action);
     return usable(key);
   }
 
@@ -199,8 +207,9 @@ public final class KmsKeys implements ObjectKeys {
     return new EncryptionKey(key.arn, factory.open(key.sealedObjectSecret));
   }
 
-  private void authorize(ConditionSource request, KmsKey key, String action) {
-    var global = new RequestConditionValues(request);
+  private void authorize(
+      ConditionSource request, KmsKey key, EncryptionContext context, String action) {
+    var global = KmsCall.withContext(context.pairs(), new RequestConditionValues(request));
     var own =
         Map.of(
             "kms:viaservice", factory.s3Service(),

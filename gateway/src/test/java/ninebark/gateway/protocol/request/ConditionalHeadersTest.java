@@ -51,6 +51,7 @@ class ConditionalHeadersTest {
                 !List.of(
                         S3Operation.PUT_OBJECT,
                         S3Operation.COPY_OBJECT,
+                        S3Operation.CREATE_MULTIPART_UPLOAD,
                         S3Operation.COMPLETE_MULTIPART_UPLOAD,
                         S3Operation.RENAME_OBJECT,
                         S3Operation.DELETE_OBJECT)
@@ -78,6 +79,8 @@ class ConditionalHeadersTest {
     "PUT_OBJECT,x-amz-if-match-last-modified-time,x",
     "COPY_OBJECT,if-unmodified-since,x",
     "COPY_OBJECT,x-amz-if-match-size,5",
+    "CREATE_MULTIPART_UPLOAD,if-modified-since,x",
+    "CREATE_MULTIPART_UPLOAD,if-unmodified-since,x",
     "COMPLETE_MULTIPART_UPLOAD,if-modified-since,x",
     "UPLOAD_PART_COPY,if-match,abc",
     "UPLOAD_PART,x-amz-copy-source-if-match,abc",

@@ -23,6 +23,7 @@ import ninebark.gateway.protocol.request.Payload;
 import ninebark.gateway.protocol.request.RequestOrigin;
 import ninebark.gateway.protocol.request.S3Operation;
 import ninebark.gateway.s3.S3Request;
+import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.metadata.AccountId;
 import org.junit.jupiter.api.AfterAll;
@@ -106,16 +107,22 @@ class KmsKeysTest {
   }
 
   private static void assertRefused(S3Error error, Principal principal, String requested) {
-    assertThatThrownBy(() -> keys.forWriting(request(principal), requested))
+    assertThatThrownBy(
+            () -> keys.forWriting(request(principal), requested, EncryptionContext.EMPTY))
         .isInstanceOfSatisfying(
             S3Exception.class, refused -> assertThat(refused.error()).isEqualTo(error));
   }
 
   @Test
   void each_account_has_a_default_key_that_is_made_once() throws IOException {
-    var mine = keys.forWriting(request(rootOf(TestStore.ROOT)), ObjectKeys.S3_ALIAS);
-    var again = keys.forReading(request(rootOf(TestStore.ROOT)), mine.arn());
-    var other = keys.forWriting(request(rootOf(TestStore.OTHER)), ObjectKeys.S3_ALIAS);
+    var mine =
+        keys.forWriting(
+            request(rootOf(TestStore.ROOT)), ObjectKeys.S3_ALIAS, EncryptionContext.EMPTY);
+    var again =
+        keys.forReading(request(rootOf(TestStore.ROOT)), mine.arn(), EncryptionContext.EMPTY);
+    var other =
+        keys.forWriting(
+            request(rootOf(TestStore.OTHER)), ObjectKeys.S3_ALIAS, EncryptionContext.EMPTY);
 
     assertThat(mine.secret()).hasSize(32).isEqualTo(again.secret()).isNotEqualTo(other.secret());
     assertThat(mine.arn()).contains(":" + TestStore.ROOT.number() + ":key/");
@@ -126,7 +133,8 @@ class KmsKeysTest {
   void a_disabled_deleted_or_unknown_key_is_refused_with_the_errors_of_s3() throws IOException {
     var key = create();
     var root = rootOf(TestStore.ROOT);
-    assertThat(keys.forWriting(request(root), key.name).arn()).isEqualTo(key.arn);
+    assertThat(keys.forWriting(request(root), key.name, EncryptionContext.EMPTY).arn())
+        .isEqualTo(key.arn);
 
     change(key, each -> each.enabled = false);
     assertRefused(S3Error.KMS_DISABLED, root, key.arn);
@@ -140,7 +148,7 @@ class KmsKeysTest {
   void keys_are_rotated_and_destroyed_when_their_time_has_come() throws IOException {
     var key = create();
     var root = rootOf(TestStore.ROOT);
-    var secret = keys.forWriting(request(root), key.arn).secret();
+    var secret = keys.forWriting(request(root), key.arn, EncryptionContext.EMPTY).secret();
     var start = Instant.now();
     change(key, each -> each.nextRotation = Optional.of(start.plus(Duration.ofDays(90))));
     keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(89)));
@@ -148,7 +156,8 @@ class KmsKeysTest {
     keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(90)));
     assertThat(stored(key)).hasValueSatisfying(each -> assertThat(each.versions).hasSize(2));
     // Objects stay readable.
-    assertThat(keys.forReading(request(root), key.arn).secret()).isEqualTo(secret);
+    assertThat(keys.forReading(request(root), key.arn, EncryptionContext.EMPTY).secret())
+        .isEqualTo(secret);
 
     change(key, each -> each.deletion = Optional.of(start.plus(Duration.ofDays(97))));
     keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(96)));
