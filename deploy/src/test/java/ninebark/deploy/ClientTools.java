@@ -27,10 +27,10 @@ public final class ClientTools {
    * Skips the running test if a client is missing, or fails it if the client is required.
    *
    * @param client {@code browser}, {@code boto3}, {@code aws}, {@code terraform}, {@code mc},
-   *     {@code prometheus}, {@code minio}, {@code minio-py}, {@code minio-js}, {@code minio-java},
-   *     {@code restic}, {@code rclone}, {@code slapd}, {@code kafka}, {@code nats}, {@code
-   *     rabbitmq}, {@code mosquitto}, {@code redis}, {@code moto}, {@code garage}, {@code weed},
-   *     {@code gcc}, {@code go} or {@code site}
+   *     {@code prometheus}, {@code minio}, {@code minio-py}, {@code minio-js}, {@code minio-go},
+   *     {@code minio-java}, {@code restic}, {@code rclone}, {@code slapd}, {@code kafka}, {@code
+   *     nats}, {@code rabbitmq}, {@code mosquitto}, {@code redis}, {@code moto}, {@code garage},
+   *     {@code weed}, {@code gcc}, {@code go} or {@code site}
    */
   public static void require(String client, boolean isInstalled) {
     assumeTrue(isAvailable(client, isInstalled), client + ": not installed, test skipped");

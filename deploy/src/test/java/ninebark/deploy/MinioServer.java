@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import javax.net.ssl.KeyManagerFactory;
@@ -69,11 +70,15 @@ final class MinioServer implements AutoCloseable {
 
   /** Starts a server with one disk. */
   static MinioServer start(Path folder) throws Exception {
-    return start(folder, "http");
+    return start(folder, "http", Map.of());
   }
 
   /** Starts a server with a certificate of a private authority; see {@link #trusted}. */
   static MinioServer startWithHttps(Path folder) throws Exception {
+    return startWithHttps(folder, Map.of());
+  }
+
+  static MinioServer startWithHttps(Path folder, Map<String, String> variables) throws Exception {
     var certificates = Files.createDirectories(folder.resolve("certs"));
     var now = Instant.now();
     var issued =
@@ -88,10 +93,11 @@ final class MinioServer implements AutoCloseable {
 
     Files.copy(issued.certificate(), certificates.resolve("public.crt"));
     Files.copy(issued.key(), certificates.resolve("private.key"));
-    return start(folder, "https");
+    return start(folder, "https", variables);
   }
 
-  private static MinioServer start(Path folder, String scheme) throws Exception {
+  static MinioServer start(Path folder, String scheme, Map<String, String> variables)
+      throws Exception {
     // MinIO does not print the port that it gets for 0.
     int port = FreePorts.find(1).getFirst();
     var log = Files.createDirectories(folder).resolve("log");
@@ -107,6 +113,7 @@ final class MinioServer implements AutoCloseable {
     builder.environment().put("MINIO_ROOT_USER", ACCESS_KEY);
     builder.environment().put("MINIO_ROOT_PASSWORD", SECRET_KEY);
     builder.environment().put("MINIO_BROWSER", "off");
+    builder.environment().putAll(variables);
     var server =
         new MinioServer(builder.start(), URI.create(scheme + "://127.0.0.1:" + port), folder);
     try (var s3 = server.client()) {

@@ -3,6 +3,7 @@ package ninebark.gateway.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.s3.backend.MinioCompatibility;
@@ -24,7 +25,7 @@ class LeadingSlashesTest {
                 Changed.with(
                     config,
                     "minioCompatibility",
-                    new MinioCompatibility(true, List.of(), false, true)));
+                    new MinioCompatibility(true, List.of(), false, true, Optional.empty())));
     http = SignedHttp.root(store);
   }
 

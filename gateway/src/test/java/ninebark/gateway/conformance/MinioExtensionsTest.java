@@ -228,4 +228,20 @@ class MinioExtensionsTest {
     assertThat(select.outcome()).isEqualTo("501 NotImplemented");
     assertThat(select.element("Message")).contains("DuckDB");
   }
+
+  @Test
+  void a_legal_hold_in_lower_case_does_not_evade_a_policy() {
+    http.put("/held", "", "x-amz-bucket-object-lock-enabled: true");
+    String[] headers = {"user-agent: MinIO (linux; x64)", "x-amz-object-lock-legal-hold: on"};
+    assertThat(http.put("/held/k", "x", headers).status()).isEqualTo(200);
+    assertThat(http.head("/held/k").header("x-amz-object-lock-legal-hold")).isEqualTo("ON");
+    var policy =
+        """
+        {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "s3:PutObject",
+         "Principal": "*", "Resource": "arn:aws:s3:::held/*",
+         "Condition": {"StringEquals": {"s3:object-lock-legal-hold": "ON"}}}]}
+        """;
+    assertThat(http.put("/held?policy", policy).status()).isEqualTo(204);
+    assertThat(http.put("/held/k", "x", headers).status()).isEqualTo(403);
+  }
 }

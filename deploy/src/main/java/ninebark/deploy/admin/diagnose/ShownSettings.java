@@ -34,6 +34,7 @@ final class ShownSettings {
           "gateway.baseDomains",
           "gateway.http.trustedProxies",
           "gateway.minioCompatibility.corsOrigins",
+          "gateway.minioCompatibility.kmsKeyName",
           "gateway.limits.region",
           "gateway.website.listen",
           "gateway.website.baseDomains",

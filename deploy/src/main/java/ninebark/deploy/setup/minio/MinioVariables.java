@@ -491,6 +491,13 @@ public record MinioVariables(
   /** Returns a configuration with the values that the variables set. */
   public NinebarkConfig configure(NinebarkConfig config) throws ConfigException {
     var changed = ConfigFile.override(config, settings, SOURCE);
+    var kmsKey = valueOrFile(KMS_KEY, environment);
+    if (kmsKey.indexOf(':') > 0) {
+      var name = kmsKey.substring(0, kmsKey.indexOf(':'));
+      changed =
+          ConfigFile.override(
+              changed, Map.of("gateway.minio-compatibility.kms-key-name", name), SOURCE);
+    }
     var url = SERVER_URL.matcher(environment.getOrDefault("MINIO_SERVER_URL", "").strip());
     if (!url.matches()
         || HostName.of(url.group(1), changed.gateway().baseDomains()) instanceof HostName.OfStore) {

@@ -197,6 +197,7 @@ public final class UnsupportedHeaders {
     return switch (name) {
       case "x-amz-bucket-object-lock-enabled", "x-amz-bypass-governance-retention" ->
           value.equalsIgnoreCase("false");
+      case "x-amz-tagging-directive" -> value.equals("REPLACE");
       case "x-amz-bucket-namespace" -> value.equals("global");
       default -> false;
     };

@@ -1,6 +1,7 @@
 package ninebark.gateway.s3.backend;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Behaviour of MinIO on which its applications rely, and which S3 does not have.
@@ -11,15 +12,17 @@ import java.util.List;
  *     one wildcard
  * @param publicMetrics true if the S3 endpoint serves the metrics at MinIO's paths without a token
  * @param dropLeadingSlashes true if the key {@code /a} in a request means the object {@code a}
+ * @param kmsKeyName a further name of the default KMS key of each account
  */
 public record MinioCompatibility(
     boolean bucketDefaults,
     List<String> corsOrigins,
     boolean publicMetrics,
-    boolean dropLeadingSlashes) {
+    boolean dropLeadingSlashes,
+    Optional<String> kmsKeyName) {
   /** The behaviour of S3. */
   public static final MinioCompatibility DEFAULT =
-      new MinioCompatibility(false, List.of(), false, false);
+      new MinioCompatibility(false, List.of(), false, false, Optional.empty());
 
   public MinioCompatibility {
     corsOrigins = List.copyOf(corsOrigins);
@@ -29,5 +32,14 @@ public record MinioCompatibility(
             "cors-origins: found '" + origin + "', expected at most one * in each origin");
       }
     }
+  }
+
+  /** Returns the KMS key that a request means. MinIO also accepts its key's name in a short ARN. */
+  public String kmsKey(String requested) {
+    return kmsKeyName
+            .filter(name -> requested.equals(name) || requested.equals("arn:aws:kms:" + name))
+            .isPresent()
+        ? ObjectKeys.S3_ALIAS
+        : requested;
   }
 }

@@ -257,7 +257,7 @@ public enum ConditionKey {
   LOCK_LEGAL_HOLD(
       "s3:object-lock-legal-hold",
       writes(PUT_OBJECT_LEGAL_HOLD),
-      attribute("x-amz-object-lock-legal-hold"));
+      optional(ConditionKey::legalHold));
 
   /** A class of its own, because the rows of the enum need it. */
   private static final class Attributes {
@@ -486,6 +486,13 @@ public enum ConditionKey {
 
   private static Values header(String name) {
     return optional(source -> source.headers().first(name));
+  }
+
+  /** Returns the status of a legal hold as it is stored, so that no spelling evades a policy. */
+  private static Optional<String> legalHold(ConditionSource source) {
+    return attributes(source)
+        .first("x-amz-object-lock-legal-hold")
+        .map(status -> status.toUpperCase(Locale.ROOT));
   }
 
   /** Returns a condition of the request, or else of the upload that it completes. */

@@ -2,6 +2,7 @@ package ninebark.gateway.s3.parameter;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Optional;
 import ninebark.gateway.http.error.S3Error;
 import ninebark.gateway.http.error.S3Exception;
@@ -34,7 +35,11 @@ public final class LockHeaders {
     var headers = request.headers();
     var mode = headers.first(MODE);
     var until = headers.first(UNTIL);
-    var legalHold = headers.first(HOLD);
+    // MinIO's library for JavaScript sends the status in lower case.
+    var legalHold =
+        headers
+            .first(HOLD)
+            .map(status -> request.isFromMinioClient() ? status.toUpperCase(Locale.ROOT) : status);
     if (mode.isEmpty() && until.isEmpty() && legalHold.isEmpty()) {
       return ObjectLock.NONE;
     }

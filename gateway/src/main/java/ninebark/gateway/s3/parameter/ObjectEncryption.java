@@ -147,7 +147,8 @@ public record ObjectEncryption(List<Header> attributes, Optional<byte[]> secret)
   private static ObjectEncryption ofKms(
       S3Request request, Backend backend, String requested, EncryptionContext context)
       throws IOException {
-    var key = backend.kmsKeys().forWriting(request.recentlyAuthorized(), requested, context);
+    var name = backend.minioCompatibility().kmsKey(requested);
+    var key = backend.kmsKeys().forWriting(request.recentlyAuthorized(), name, context);
     var attributes =
         new ArrayList<>(List.of(new Header(ALGORITHM, KMS), new Header(KMS_KEY, key.arn())));
     attributes.addAll(context.headers());
