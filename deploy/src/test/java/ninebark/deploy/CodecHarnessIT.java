@@ -220,6 +220,27 @@ class CodecHarnessIT {
     }
   }
 
+  @Test
+  void a_coder_that_reads_beyond_its_buffers_gets_no_number() throws Exception {
+    require("gcc");
+    Files.writeString(folder.resolve("broken.c"), BROKEN);
+    shell("gcc -o program deploy/src/test/resources/coders/reads-too-far.c");
+    var libraries =
+        broken("behind", "length % 32", "((volatile uint8_t *) shards[1])[length]")
+            + broken("before", "length < 32", "((volatile uint8_t *) shards[1])[-1]")
+            + broken("list", "1", "((uint8_t *volatile *) shards)[2]");
+    assertThat(
+            shell(
+                "./ninebark bench codec --scheme 2x --operation encode --coder none --timeout 3m"
+                    + (BRIEFLY + libraries)
+                    + " --external ./program || echo exit code $?"))
+        .containsPattern("FAILED behind, .*between unreadable pages.*SEGV.*coder_decode")
+        .containsPattern("FAILED before, .*between unreadable pages.*SEGV.*coder_decode")
+        .containsPattern("FAILED list, .*SEGV.*coder_decode")
+        .containsPattern("FAILED program, .*between unreadable pages.*ended with exit code")
+        .contains("exit code 1\n");
+  }
+
   /** Compiles a broken coder, and returns the option that adds it. */
   private String broken(String name, String when, String fault) throws Exception {
     shell(

@@ -17,6 +17,7 @@ import ninebark.bench.coder.Call;
 import ninebark.bench.coder.CoderException;
 import ninebark.bench.coder.Driver;
 import ninebark.bench.coder.Granularity;
+import ninebark.bench.coder.Layout;
 import ninebark.bench.coder.Positions;
 import ninebark.bench.coder.Shape;
 import ninebark.bench.report.CodeFigures;
@@ -145,6 +146,7 @@ final class CoderCheck {
     everyLength();
     everyAddress();
     options.shardSizes.forEach(this::timedSize);
+    betweenGuardPages();
     boolean isProven = proven.shares().size() >= shape.tolerance();
     var decodable =
         !patterns.isSample()
@@ -262,18 +264,35 @@ final class CoderCheck {
     }
   }
 
-  private void everyLength() {
+  private int[] lengths() {
     var units = IntStream.rangeClosed(1, ALL_UNITS_TO).map(it -> it * granularity.unitBytes());
     var bytes =
         IntStream.concat(
             IntStream.rangeClosed(1, ALL_LENGTHS_TO),
             LONGER_LENGTHS.stream().mapToInt(Integer::intValue));
-    for (int length : IntStream.concat(units, bytes).map(this::valid).distinct().toArray()) {
+    return IntStream.concat(units, bytes).map(this::valid).distinct().toArray();
+  }
+
+  private void everyLength() {
+    for (int length : lengths()) {
       var stripe = aligned(Content.RANDOM, length);
       few(shape.all()).forEach(lost -> decode(stripe, Positions.of(lost), Dirt.RANDOM));
       decodeInPart(stripe);
       everyOperation(stripe, Content.RANDOM);
       everyOperation(unaligned(Content.RANDOM, length), Content.RANDOM);
+    }
+  }
+
+  /** Finds reads beyond a shard. It comes last, because a crash explains less than other faults. */
+  private void betweenGuardPages() {
+    var timed =
+        options.shardSizes.stream().mapToInt(it -> Math.toIntExact(granularity.roundUp(it)));
+    for (int length : IntStream.concat(Arrays.stream(lengths()), timed).distinct().toArray()) {
+      var data = Content.RANDOM.generate(shape.k(), length, random);
+      for (var layout : List.of(Layout.beforeGuardPages(length), Layout.afterGuardPages(length))) {
+        var stripe = new Stripe(layout, data, Content.RANDOM.toString());
+        everyOperation(coder.encode(stripe, Dirt.RANDOM), Content.RANDOM);
+      }
     }
   }
 

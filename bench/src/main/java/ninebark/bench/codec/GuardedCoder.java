@@ -16,7 +16,8 @@ import ninebark.bench.coder.Shape;
 /**
  * Makes single calls of a coder for a check. Before each call, the shards that the coder does not
  * get are filled with dirt, and all shards are surrounded by random guard bytes. Afterwards, its
- * inputs and the guards must be unchanged. A violation causes a {@link CoderException}.
+ * inputs and the guards must be unchanged. A violation causes a {@link CoderException}. If the
+ * layout has guard pages, a read beyond a shard crashes the coder.
  */
 final class GuardedCoder {
   /** Four of the widest vectors, which is what an unrolled loop writes too many. */
@@ -79,7 +80,8 @@ final class GuardedCoder {
 
   /** Returns the stride that the driver needs for shards up to this length. */
   static long stride(long length) {
-    return layout(length, 0, Layout.LINE_BYTES - 1).stride();
+    return Math.max(
+        layout(length, 0, Layout.LINE_BYTES - 1).stride(), Layout.afterGuardPages(length).stride());
   }
 
   /** Returns the stripe with the parities that the coder computes for its first k shards. */
@@ -120,6 +122,7 @@ final class GuardedCoder {
     steps.accept(
         (step + ", " + length + " bytes per shard, ")
             + (isAligned ? "aligned, " : "unaligned, ")
+            + (layout.hasGuardPages() ? "between unreadable pages, " : "")
             + inputs.content);
     var guarded = layout.slice(-GUARD_BYTES, length + 2L * GUARD_BYTES);
     long back = GUARD_BYTES + (long) length;
@@ -131,7 +134,10 @@ final class GuardedCoder {
       MemorySegment.copy(inputs.shards[i], 0, memory, JAVA_BYTE, GUARD_BYTES, length);
       MemorySegment.copy(guardSource, guards[2 * i + 1], memory, back, GUARD_BYTES);
     }
-    boolean matches = driver.prepare(call, layout).run(0, 1);
+    boolean matches =
+        layout.hasGuardPages()
+            ? driver.runBetweenGuardPages(call, layout)
+            : driver.prepare(call, layout).run(0, 1);
     for (int i = 0; i < shape.n(); i++) {
       var memory = driver.shard(guarded, 0, i);
       if (!isIntact(memory, 0, guards[2 * i]) || !isIntact(memory, back, guards[2 * i + 1])) {

@@ -35,6 +35,12 @@ public sealed interface Driver extends AutoCloseable permits InProcessDriver, Ex
 
   Batch prepare(Call call, Layout layout);
 
+  /**
+   * Makes one call while the {@linkplain Layout#hasGuardPages guard pages} of the layout are
+   * unreadable. Returns false if a verification found a mismatch.
+   */
+  boolean runBetweenGuardPages(Call call, Layout layout);
+
   /** See {@link Coder#repairReads}. */
   List<Coder.Read> repairReads(int lost, long shardBytes);
 

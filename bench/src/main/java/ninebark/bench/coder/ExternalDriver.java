@@ -7,8 +7,10 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +35,7 @@ final class ExternalDriver implements Driver {
       Pattern.compile("(?:alignment|subpacketization)=\\d{1,9}|version=\\S{1,200}|groups=yes");
 
   private final int n;
+  private final FileChannel file;
   private final MemorySegment memory;
   private final Process process;
   private final BufferedWriter requests;
@@ -41,8 +44,9 @@ final class ExternalDriver implements Driver {
   /** The values that the program declared in its first line. */
   private final Map<String, String> declared = new HashMap<>();
 
-  private ExternalDriver(int n, MemorySegment memory, Process process) {
+  private ExternalDriver(int n, FileChannel file, MemorySegment memory, Process process) {
     this.n = n;
+    this.file = file;
     this.memory = memory;
     this.process = process;
     this.requests = process.outputWriter(UTF_8);
@@ -67,7 +71,8 @@ final class ExternalDriver implements Driver {
               Arrays.stream(shape.groupOfEachShard())
                   .mapToObj(String::valueOf)
                   .collect(Collectors.joining(" ")));
-      var driver = new ExternalDriver(shape.n(), memory, process.start());
+      var started = process.start();
+      var driver = new ExternalDriver(shape.n(), FileChannel.open(file, WRITE), memory, started);
       try {
         driver.readDeclarations(shape);
         return Optional.of(driver);
@@ -116,6 +121,27 @@ final class ExternalDriver implements Driver {
   public MemorySegment shard(Layout layout, int stripe, int shard) {
     return memory.asSlice(
         layout.offset() + stripe * layout.step() + shard * layout.stride(), layout.shardBytes());
+  }
+
+  /**
+   * The pages of another process cannot be protected, but those beyond the end of a mapped file are
+   * unreadable. So the file is cut off behind the last shard, which alone gets a guard page.
+   */
+  @Override
+  public boolean runBetweenGuardPages(Call call, Layout layout) {
+    var guard = memory.asSlice(n * layout.stride() - GuardPages.PAGE_BYTES, GuardPages.PAGE_BYTES);
+    var content = ByteBuffer.allocate(GuardPages.PAGE_BYTES).put(guard.asByteBuffer()).flip();
+    try {
+      file.truncate(guard.address() - memory.address());
+      try {
+        return prepare(call, layout).run(0, 1);
+      } finally {
+        file.write(ByteBuffer.allocate(1), memory.byteSize() - 1);
+        guard.asByteBuffer().put(content);
+      }
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 
   @Override
@@ -206,5 +232,10 @@ final class ExternalDriver implements Driver {
     var started = process.descendants().toList();
     process.destroyForcibly();
     started.forEach(ProcessHandle::destroyForcibly);
+    try {
+      file.close();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 }

@@ -1,7 +1,10 @@
 package ninebark.bench.coder;
 
+import static ninebark.bench.coder.GuardPages.PAGE_BYTES;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -9,7 +12,6 @@ import ninebark.erasure.ShardSet;
 
 /** Calls a {@link Coder} in this JVM. */
 final class InProcessDriver implements Driver {
-  private static final int PAGE_BYTES = 4096;
 
   private final Coder coder;
   private final int n;
@@ -76,6 +78,19 @@ final class InProcessDriver implements Driver {
       }
       return matches;
     };
+  }
+
+  @Override
+  public boolean runBetweenGuardPages(Call call, Layout layout) {
+    var pages = new ArrayList<MemorySegment>();
+    // Pages of the Java heap cannot be protected.
+    if (!coder.needsArrays()) {
+      for (int shard = 0; shard < n; shard++) {
+        pages.add(memory[0].asSlice(shard * layout.stride(), PAGE_BYTES));
+        pages.add(memory[0].asSlice((shard + 1) * layout.stride() - PAGE_BYTES, PAGE_BYTES));
+      }
+    }
+    return GuardPages.during(pages, () -> prepare(call, layout).run(0, 1));
   }
 
   /** The repairs of all positions share one array, which is large with a cold cache. */

@@ -31,6 +31,23 @@ public record Layout(long offset, long stride, long step, long shardBytes, int s
         stripeCount);
   }
 
+  /** Returns the layout of one stripe whose shards each begin directly after a guard page. */
+  public static Layout afterGuardPages(long shardBytes) {
+    long page = GuardPages.PAGE_BYTES;
+    return new Layout(page, GuardPages.roundUp(shardBytes) + 2 * page, 0, shardBytes, 1);
+  }
+
+  /** Returns the layout of one stripe whose shards each end directly before a guard page. */
+  public static Layout beforeGuardPages(long shardBytes) {
+    return afterGuardPages(shardBytes)
+        .slice(GuardPages.roundUp(shardBytes) - shardBytes, shardBytes);
+  }
+
+  /** Returns true if the first and the last page of each stride are left free as guard pages. */
+  public boolean hasGuardPages() {
+    return equals(afterGuardPages(shardBytes)) || equals(beforeGuardPages(shardBytes));
+  }
+
   /** Returns the layout of the same range of each shard. Guards may be included. */
   public Layout slice(long from, long length) {
     return new Layout(offset + from, stride, step, length, stripeCount);

@@ -59,8 +59,8 @@ final class LibraryCoder implements WideCoder {
     this.verify = symbols.find("coder_verify");
     this.update = symbols.find("coder_update");
     this.reads = symbols.find("coder_reads");
-    this.pointers = Arena.global().allocate(ADDRESS, n);
-    this.states = Arena.global().allocate(n + 1L);
+    this.pointers = GuardPages.allocate(n * ADDRESS.byteSize());
+    this.states = GuardPages.allocate(n + 1L);
   }
 
   static Optional<Coder> load(Path library, Shape shape) {
