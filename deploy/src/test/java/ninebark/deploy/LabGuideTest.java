@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import ninebark.erasure.durability.Availability;
@@ -267,6 +268,34 @@ class LabGuideTest {
     exercise.answer(5, shared, shown("nines"));
     set("Code", "3x");
     exercise.answer(6, shown("summary"), shown("nines"));
+  }
+
+  @Test
+  void a_large_raid_5_fails_during_its_rebuild() throws Exception {
+    begin(6);
+    double drives = exercise.given("4");
+    double rate = exercise.given("0.016");
+    double shards = exercise.given("3") * exercise.given("4e6");
+    double bits = shards * exercise.given("4") * 1e6 * exercise.given("8");
+    exercise.answer(1, drives, rate, drives * rate, 1 / (drives * rate));
+    var drivesAlone = howOftenAndHowMuch() + " " + shown("nines");
+    set("Read errors per bit", "1e-14");
+    assertThat(shown("bad shards")).isEqualTo(Figures.number(bits * exercise.given("1e-14")));
+    exercise.answer(2, bits, shown("bad shards"), shown("failed rebuilds"));
+    exercise.answer(3, shards, shards * exercise.given("1e-6") / 2);
+    exercise.answer(4, drivesAlone, howOftenAndHowMuch(), shown("nines"));
+    set("Read errors per bit", "0");
+    set("Silent corruptions per shard-year", "1e-6");
+    var years = new StringBuilder();
+    for (var scrub : List.of("365d", "14d", "1d")) {
+      set("A full scrub takes", scrub);
+      years.append(shown("events")).append(' ');
+    }
+    exercise.answer(5, years);
+    set("A full scrub takes", "14d");
+    set("Read errors per bit", "1e-14");
+    set("Code", "RS(6,2)");
+    exercise.answer(6, shown("events"));
   }
 
   @Test

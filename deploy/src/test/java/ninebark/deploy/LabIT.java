@@ -88,7 +88,7 @@ class LabIT {
 
   @Test
   void the_store_detects_and_repairs_damage_as_the_answers_say() throws Exception {
-    var exercise = new LabExercise(6);
+    var exercise = new LabExercise(7);
     var started = lab("start");
     assertThat(started)
         .startsWith("0 ")

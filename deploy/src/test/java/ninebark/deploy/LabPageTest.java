@@ -113,6 +113,7 @@ class LabPageTest {
         random.nextInt(1, 6) + "x",
         "rs:" + random.nextInt(1, 21) + "," + random.nextInt(7),
         random.nextInt(2, 30) + "+" + random.nextInt(1, 9),
+        any("clay:", "hitchhiker:") + random.nextInt(2, 21) + "," + random.nextInt(2, 7),
         "lrc:" + groups * random.nextInt(1, 7) + "," + groups + "," + random.nextInt(4),
         "azlrc:" + groups * random.nextInt(1, 5) + "," + groups + "," + groups * random.nextInt(3));
   }
@@ -134,6 +135,8 @@ class LabPageTest {
     all.put("corruption", between(1e-6, 1e-1));
     all.put("scrub", between(1, 900) + "d");
     all.put("corruption-repair", between(1, 90) + "h");
+    all.put("read-errors", between(1e-17, 1e-12));
+    all.put("shard", between(1, 90) + any("kB", "MB"));
     all.put("az-loss-rate", between(1e-6, 1e-2));
     all.put("az-repair", between(1, 60) + "d");
     all.put("urgent", between(1, 900) + "m");
@@ -284,6 +287,24 @@ class LabPageTest {
     assertThat(lab.results().get("clock").value()).isLessThan(110);
     assertThat(lab.page().run("return byId('race').textContent;").asString())
         .contains("lost after");
+  }
+
+  @Test
+  void every_view_shows_a_code_of_more_than_255_shards() throws Exception {
+    for (var scheme : List.of("rs:290,10", "rs:300,100")) {
+      var settings = "&corruption=1e-4&az-loss-rate=1e-4&scheme=" + scheme;
+      for (var view : VIEWS) {
+        go("view=" + view + settings);
+        assertThat(lab.page().run("return byId('view-%s').innerHTML;".formatted(view)).asString())
+            .as(address)
+            .doesNotContain("NaN", "Infinity");
+      }
+      go("view=fleet" + settings);
+      same(
+          "objects per event",
+          lab.runCommand("").get("claim").get("objectsLostPerEvent").asDouble(),
+          Figures::number);
+    }
   }
 
   @Test

@@ -86,8 +86,9 @@ public record Shape(int k, int l, int m, List<Positions> groups) {
   }
 
   /**
-   * Parses a scheme in any notation of {@link Redundancy#parse}, also with more than 255 shards. An
-   * LRC may name the shards that each local parity covers: {@code lrc:7,2,2:0-3,9/4-6,10}.
+   * Parses a scheme of copies, Reed-Solomon or LRC in the notations of {@link Redundancy#parse},
+   * also with more shards. An LRC may name the shards that each local parity covers: {@code
+   * lrc:7,2,2:0-3,9/4-6,10}.
    */
   public static Shape parse(String text) {
     var plain = text.strip().toLowerCase(Locale.ROOT);
@@ -100,6 +101,10 @@ public record Shape(int k, int l, int m, List<Positions> groups) {
     if (!lrc.matches()) {
       // Replication, or an error that lists the notations.
       var redundancy = Redundancy.parse(text);
+      if (!(redundancy instanceof Redundancy.ReedSolomon)) {
+        throw new IllegalArgumentException(
+            "found '%s', expected rs:K,M; choose Clay or Hitchhiker with --coder".formatted(text));
+      }
       return new Shape(redundancy.k(), 0, redundancy.n() - redundancy.k());
     }
     int k = Integer.parseInt(lrc.group(2));

@@ -100,12 +100,13 @@ class CodeFamiliesTest {
     var repairs = Checks.repairs(coder, shape);
     double traffic = CodeFigures.mean(repairs, CodeFigures.Repair::traffic);
     var hours = Figures.number(JulianYear.hoursIn(REPAIR.mean(traffic)));
-    // The link has the rounded time, with which the page must show the same nines.
-    var nines = chainNines(scheme, JulianYear.ofHours(Double.parseDouble(hours)));
-    assertThat(nines).hasToString(chainNines(scheme, REPAIR.mean(traffic)).toString());
+    var named =
+        code.equals("Reed-Solomon") ? scheme : scheme.replace("rs", code.toLowerCase(Locale.ROOT));
+    assertThat(Redundancy.parse(named).repairReads()).isCloseTo(traffic, within(1e-9));
+    var nines = chainNines(named, REPAIR.mean(traffic));
     return String.format(
         Locale.ROOT,
-        "| %d + %d | %s | %.2f | %.1f | %s h | [%s](durability.html#view=nines&scheme=%s&repair=%sh) |\n",
+        "| %d + %d | %s | %.2f | %.1f | %s h | [%s](durability.html#view=nines&scheme=%s) |\n",
         shape.k(),
         shape.m(),
         code,
@@ -113,8 +114,7 @@ class CodeFamiliesTest {
         CodeFigures.mean(repairs, CodeFigures.Repair::reads),
         hours,
         nines,
-        scheme,
-        hours);
+        named);
   }
 
   /** The codes of table 2 of Vajha and others with d = n-1, which read d / (d-k+1) shards. */

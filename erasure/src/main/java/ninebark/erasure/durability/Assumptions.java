@@ -1,6 +1,7 @@
 package ninebark.erasure.durability;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -18,6 +19,7 @@ public record Assumptions(
     RepairSpread spread,
     BatchSpread batches,
     LatentCorruption latent,
+    ReadErrors readErrors,
     AzLoss azLoss,
     Optional<MassFailure> massFailure,
     FailureRate floor,
@@ -49,6 +51,7 @@ public record Assumptions(
         new RepairSpread.Exponential(),
         BatchSpread.NONE,
         LatentCorruption.NONE,
+        ReadErrors.NONE,
         AzLoss.NONE,
         Optional.empty(),
         FailureRate.perYear(0),
@@ -70,11 +73,22 @@ public record Assumptions(
   }
 
   /**
-   * Returns the process of one stripe with serial repair, bad batches and silent corruption, as the
-   * models need it.
+   * Returns the process of one stripe with serial repair, bad batches, silent corruption and read
+   * errors, as the models need it.
    */
   public StripeProcess stripe() {
-    return StripeProcess.of(redundancy, disks, meanTimeToRepair(), order, spread, batches, latent);
+    var strata =
+        batches.none()
+            ? List.of(stratum(1, 1))
+            : List.of(
+                stratum(batches.share(), batches.multiplier()),
+                stratum(1 - batches.share(), batches.multiplierOfTheRest()));
+    return new StripeProcess(redundancy, strata, order, spread);
+  }
+
+  private StripeProcess.Stratum stratum(double share, double multiplier) {
+    return new StripeProcess.Stratum(
+        share, disks.times(multiplier), meanTimeToRepair(), latent, readErrors);
   }
 
   public Assumptions withLayout(AzLayout it) {
@@ -95,6 +109,10 @@ public record Assumptions(
 
   public Assumptions withLatent(LatentCorruption it) {
     return with(copy -> copy.latent = it);
+  }
+
+  public Assumptions withReadErrors(ReadErrors it) {
+    return with(copy -> copy.readErrors = it);
   }
 
   public Assumptions withAzLoss(AzLayout newLayout, AzLoss it) {
@@ -133,6 +151,7 @@ public record Assumptions(
         copy.spread,
         copy.batches,
         copy.latent,
+        copy.readErrors,
         copy.azLoss,
         copy.massFailure,
         copy.floor,
@@ -147,6 +166,7 @@ public record Assumptions(
     private RepairSpread spread;
     private BatchSpread batches;
     private LatentCorruption latent;
+    private ReadErrors readErrors;
     private AzLoss azLoss;
     private Optional<MassFailure> massFailure;
     private FailureRate floor;
@@ -159,6 +179,7 @@ public record Assumptions(
       spread = it.spread;
       batches = it.batches;
       latent = it.latent;
+      readErrors = it.readErrors;
       azLoss = it.azLoss;
       massFailure = it.massFailure;
       floor = it.floor;

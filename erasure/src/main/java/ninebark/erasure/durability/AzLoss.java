@@ -46,36 +46,51 @@ public record AzLoss(
    * losses before the AZ is repaired.
    */
   public double oneAzPerYear(AzLayout layout, StripeProcess process) {
-    return oneAzPerYear(layout, process, 1);
+    return oneAzPerYear(layout, process, 1, 1);
   }
 
-  /** Returns the yearly rate of the AZ losses that destroy at least one of so many groups. */
-  double oneAzPerYear(AzLayout layout, StripeProcess process, double groups) {
+  /**
+   * Returns the yearly rate of the AZ losses that destroy data in any of so many groups, each of
+   * which has so many stripes.
+   */
+  double oneAzPerYear(AzLayout layout, StripeProcess process, double groups, double stripes) {
     double loss = 0;
     for (int az = 0; az < layout.azCount(); az++) {
       double fatal = 0;
       for (var stratum : process.strata()) {
-        fatal += stratum.share() * fatalBeforeRepaired(layout, az, stratum);
+        fatal += stratum.share() * fatalBeforeRepaired(layout, az, stratum, stripes);
       }
       loss += perAz.perYear() * Combinatorics.atLeastOnce(fatal, groups);
     }
     return loss;
   }
 
-  /** Returns the probability that a stripe is lost before the AZ is repaired. */
-  private double fatalBeforeRepaired(AzLayout layout, int az, StripeProcess.Stratum shards) {
+  /** Returns the probability that any stripe of a group is lost before the AZ is repaired. */
+  private double fatalBeforeRepaired(
+      AzLayout layout, int az, StripeProcess.Stratum shards, double stripes) {
     var redundancy = layout.redundancy();
     List<Integer> lost = layout.families().get(az);
     int remainingRedundancy = layout.remainingRedundancyWithout(az);
     if (remainingRedundancy < 0) {
       return 1;
     }
+    int fatal = remainingRedundancy + 1;
+    var group =
+        new GroupLoss.Weakened(
+            redundancy.n() - layout.shardsPerAz().get(az),
+            fatal,
+            Math.min(1, shards.badWithin(JulianYear.yearsIn(repair))),
+            disks -> failedTogether(disks, shards));
     double anyOrder = withoutPriority(redundancy, lost, shards);
-    return switch (priority) {
-      case FIRST_COME_FIRST_SERVED -> anyOrder;
-      case LEAST_REMAINING_REDUNDANCY_FIRST ->
-          Math.min(anyOrder, withPriority(redundancy, lost, remainingRedundancy, shards));
-    };
+    double lossOfOne =
+        switch (priority) {
+          case FIRST_COME_FIRST_SERVED -> anyOrder;
+          // Priority shortens only the repair of failed disks, because a bad shard is still
+          // unnoticed.
+          case LEAST_REMAINING_REDUNDANCY_FIRST ->
+              Math.min(anyOrder, redundancy.fatalPatterns(lost, fatal) * group.lossOfOneSet());
+        };
+    return group.lossOfAny(lossOfOne, stripes);
   }
 
   /**
@@ -90,33 +105,30 @@ public record AzLoss(
   }
 
   /**
-   * The leading term with priority repair, summed over the number of shards of a fatal set that
-   * were already missing when the AZ was lost. If none was missing, the first may be lost at any
-   * time during the repair of the AZ. Every other one must be lost while the previous ones wait for
-   * their urgent repairs, which run in parallel. If the AZ loss leaves no redundancy, all its
-   * stripes are equally urgent and priority has no effect.
+   * Returns the probability that so many given disks are missing together before the AZ is
+   * repaired. With priority repair, it is summed over the number of them that were already missing
+   * when the AZ was lost. If none was missing, the first may fail at any time during the repair of
+   * the AZ. Every other disk must fail while the previous ones wait for their urgent repairs, which
+   * run in parallel.
    */
-  private double withPriority(
-      Redundancy redundancy,
-      List<Integer> lost,
-      int remainingRedundancy,
-      StripeProcess.Stratum shards) {
-    int fatal = remainingRedundancy + 1;
-    double sets = redundancy.fatalPatterns(lost, fatal);
-    double l = shards.lossPerYear();
-    double missing = l * shards.repairYears();
-    double urgent = l * JulianYear.yearsIn(urgentRepair);
-    double chance = 0;
-    for (int before = 0; before <= fatal; before++) {
-      double ways = sets * Combinatorics.choose(fatal, before);
-      double path = Math.pow(missing, before);
-      for (int waiting = before; waiting < fatal; waiting++) {
-        ways *= fatal - waiting;
-        path *= waiting == 0 ? l * JulianYear.yearsIn(repair) : urgent / waiting;
-      }
-      chance += ways * path;
+  private double failedTogether(int disks, StripeProcess.Stratum shards) {
+    double anyOrder = Math.pow(Math.min(1, shards.failedWithin(JulianYear.yearsIn(repair))), disks);
+    if (priority == RepairPriority.FIRST_COME_FIRST_SERVED) {
+      return anyOrder;
     }
-    return chance;
+    double chance = 0;
+    double others = 1;
+    double sets = 1;
+    for (int before = disks; before >= 0; before--) {
+      chance += sets * Math.pow(shards.failedWithin(0), before) * others;
+      double years =
+          before <= 1
+              ? JulianYear.yearsIn(repair)
+              : JulianYear.yearsIn(urgentRepair) / (before - 1);
+      others *= (disks - before + 1) * shards.disks().perYear() * years;
+      sets = sets * before / (disks - before + 1);
+    }
+    return chance < anyOrder ? chance : anyOrder;
   }
 
   /**

@@ -33,31 +33,35 @@ public record Claim(
   }
 
   /**
-   * Returns the yearly rate of the events that destroy at least one of so many placement groups.
-   * Disks and the floor destroy one group at a time; the loss of AZs or of many nodes may destroy
-   * many at once.
+   * Returns the yearly rate of the events that destroy at least one of so many stripes, which lie
+   * in random groups. Disks, bad shards and the floor strike one group at a time; the loss of AZs
+   * or of many nodes may strike many at once.
    */
-  private double lossOfAny(double groups) {
+  private double lossOfAny(double stripes) {
     var a = assumptions;
+    var process = a.stripe();
+    double groups = Fleet.groupsHolding(stripes, a.fleet().groupCount());
+    double each = stripes / groups;
     double azs =
         a.layout()
             .map(
                 it ->
-                    a.azLoss().oneAzPerYear(it, a.stripe(), groups) + a.azLoss().twoAzsPerYear(it))
+                    a.azLoss().oneAzPerYear(it, process, groups, each)
+                        + a.azLoss().twoAzsPerYear(it))
             .orElse(0.0);
-    double nodes = a.massFailure().map(it -> it.perYear(a.redundancy(), groups)).orElse(0.0);
-    return groups * (devices.lossPerYear() + a.floor().perYear()) + azs + nodes;
+    double nodes = a.massFailure().map(it -> it.perYear(process, groups, each)).orElse(0.0);
+    return groups * (GroupLoss.perYear(process, model, each) + a.floor().perYear()) + azs + nodes;
   }
 
-  /** Returns the yearly loss per object. An object is lost with any group that holds a stripe. */
+  /** Returns the yearly loss per object. An object is lost with any of its stripes. */
   public double lossPerObjectYear() {
-    double groups = assumptions.fleet().groupsOfAnObject();
-    return groups == 1 ? lossPerStripeYear : lossOfAny(groups);
+    double stripes = assumptions.fleet().stripesPerObject();
+    return stripes == 1 ? lossPerStripeYear : lossOfAny(stripes);
   }
 
   /** Returns how often the fleet loses any data, in events per year. */
   public double lossEventsPerYear() {
-    return lossOfAny(assumptions.fleet().groupsInUse());
+    return lossOfAny(assumptions.fleet().stripeCount());
   }
 
   /** Returns how much one such event destroys: the mean number of objects. */
@@ -128,51 +132,7 @@ public record Claim(
               case PARALLEL -> "in parallel (only the mean repair time matters)";
               case SERIAL -> "one at a time, repair times " + a.spread().label();
             }));
-    if (!a.batches().none()) {
-      lines.add(
-          new Line(
-              "bad batches",
-              "%s of stripes on disks that fail %s times as often, same fleet AFR"
-                  .formatted(
-                      Figures.percent(a.batches().share()),
-                      Figures.number(a.batches().multiplier()))));
-    }
-    if (!a.latent().none()) {
-      lines.add(
-          new Line(
-              "silent corruption",
-              "%s per shard-year, found by a scrub every %s"
-                  .formatted(
-                      Figures.number(a.latent().perShard().perYear()),
-                      Figures.duration(a.latent().scrubInterval()))));
-    }
-    if (!a.azLoss().none()) {
-      lines.add(
-          new Line(
-              "AZ destroyed",
-              "%s per AZ-year, repaired in %s, %s"
-                  .formatted(
-                      Figures.number(a.azLoss().perAz().perYear()),
-                      Figures.duration(a.azLoss().repair()),
-                      switch (a.azLoss().priority()) {
-                        case LEAST_REMAINING_REDUNDANCY_FIRST ->
-                            "least remaining redundancy first, in "
-                                + Figures.duration(a.azLoss().urgentRepair());
-                        case FIRST_COME_FIRST_SERVED -> "without priority";
-                      })));
-    }
-    a.massFailure()
-        .ifPresent(
-            it ->
-                lines.add(
-                    new Line(
-                        "many nodes lost at once",
-                        "%s per year: %d of %d nodes are lost, %s placement groups"
-                            .formatted(
-                                Figures.number(it.events().perYear()),
-                                it.deadNodes(),
-                                it.groups().nodeCount(),
-                                Figures.number(it.groups().groupCount())))));
+    lines.addAll(furtherCauses());
     if (a.floor().perYear() > 0) {
       lines.add(
           new Line(
@@ -203,6 +163,67 @@ public record Claim(
     return lines;
   }
 
+  private List<Line> furtherCauses() {
+    var a = assumptions;
+    var lines = new ArrayList<Line>();
+    if (!a.batches().none()) {
+      lines.add(
+          new Line(
+              "bad batches",
+              "%s of stripes on disks that fail %s times as often, same fleet AFR"
+                  .formatted(
+                      Figures.percent(a.batches().share()),
+                      Figures.number(a.batches().multiplier()))));
+    }
+    if (!a.latent().none()) {
+      lines.add(
+          new Line(
+              "silent corruption",
+              "%s per shard-year, found by a scrub every %s"
+                  .formatted(
+                      Figures.number(a.latent().perShard().perYear()),
+                      Figures.duration(a.latent().scrubInterval()))));
+    }
+    if (!a.readErrors().none()) {
+      lines.add(
+          new Line(
+              "read errors",
+              "%s per bit read; with shards of %s, a group has %s on each of its disks"
+                  .formatted(
+                      Figures.number(a.readErrors().perBit()),
+                      Figures.bytes(a.readErrors().shardBytes()),
+                      Figures.bytes(a.readErrors().shardBytes() * a.fleet().stripesPerGroup()))));
+    }
+    if (!a.azLoss().none()) {
+      lines.add(
+          new Line(
+              "AZ destroyed",
+              "%s per AZ-year, repaired in %s, %s"
+                  .formatted(
+                      Figures.number(a.azLoss().perAz().perYear()),
+                      Figures.duration(a.azLoss().repair()),
+                      switch (a.azLoss().priority()) {
+                        case LEAST_REMAINING_REDUNDANCY_FIRST ->
+                            "least remaining redundancy first, in "
+                                + Figures.duration(a.azLoss().urgentRepair());
+                        case FIRST_COME_FIRST_SERVED -> "without priority";
+                      })));
+    }
+    a.massFailure()
+        .ifPresent(
+            it ->
+                lines.add(
+                    new Line(
+                        "many nodes lost at once",
+                        "%s per year: %d of %d nodes are lost, %s placement groups"
+                            .formatted(
+                                Figures.number(it.events().perYear()),
+                                it.deadNodes(),
+                                it.groups().nodeCount(),
+                                Figures.number(it.groups().groupCount())))));
+    return lines;
+  }
+
   private List<Line> repairLines() {
     var missing = Figures.duration(assumptions.meanTimeToRepair());
     return switch (assumptions.repair()) {
@@ -221,10 +242,10 @@ public record Claim(
                           Figures.duration(it.repair(assumptions.redundancy().repairReads())))),
               new Line(
                   "rebuild",
-                  "%s on the disk, %d shards read per shard, %d peers at %s/s each"
+                  "%s on the disk, %s shards read per shard, %d peers at %s/s each"
                       .formatted(
                           Figures.bytes(it.diskBytes()),
-                          assumptions.redundancy().repairReads(),
+                          Figures.number(assumptions.redundancy().repairReads()),
                           it.peerCount(),
                           Figures.bytes(it.peerBytesPerSecond()))));
       case RepairTime.SingleSpare it ->

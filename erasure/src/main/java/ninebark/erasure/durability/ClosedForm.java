@@ -17,7 +17,12 @@ public record ClosedForm() implements Model {
     double loss = 0;
     for (var stratum : process.strata()) {
       double l = stratum.lossPerYear();
-      loss += stratum.share() * last * l * Math.pow(l * stratum.repairYears(), t);
+      // Factor by factor, because the power alone is too small for a double in a wide code.
+      double term = last * l;
+      for (int i = 0; i < t; i++) {
+        term *= l * stratum.repairYears();
+      }
+      loss += l == 0 ? 0 : stratum.share() * Math.max(term, Estimate.LEAST_LOSS);
     }
     double queued =
         switch (process.order()) {

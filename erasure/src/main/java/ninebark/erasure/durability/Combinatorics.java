@@ -20,7 +20,11 @@ final class Combinatorics {
   }
 
   static double binomial(int n, int events, double p) {
-    return choose(n, events) * Math.pow(p, events) * Math.exp((n - events) * Math.log1p(-p));
+    if (events < 0 || events > n) {
+      return 0;
+    }
+    double noOther = events == n ? 1 : Math.exp((n - events) * Math.log1p(-p));
+    return choose(n, events) * Math.pow(p, events) * noOther;
   }
 
   /** Returns the probability of at least {@code events} of {@code n}. */

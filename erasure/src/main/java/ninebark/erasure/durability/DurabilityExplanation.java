@@ -40,6 +40,8 @@ public record DurabilityExplanation(List<Step> steps) {
       oneStripe();
       queueAndBatches();
       silentCorruption();
+      readErrors();
+      rebuildWithoutRedundancy();
       azs();
       manyNodes();
       sum();
@@ -78,12 +80,12 @@ public record DurabilityExplanation(List<Step> steps) {
             step(
                 "Mean time to repair",
                 "T = detect + queue + C(1+r) / (peers b)",
-                "T = %s + %s + %s x (1+%d) / (%d x %s/s) = %s = %s years"
+                "T = %s + %s + %s x (1+%s) / (%d x %s/s) = %s = %s years"
                     .formatted(
                         Figures.duration(it.detect()),
                         Figures.duration(it.queue()),
                         Figures.bytes(it.diskBytes()),
-                        code.repairReads(),
+                        n(code.repairReads()),
                         it.peerCount(),
                         Figures.bytes(it.peerBytesPerSecond()),
                         Figures.duration(a.meanTimeToRepair()),
@@ -200,6 +202,35 @@ public record DurabilityExplanation(List<Step> steps) {
               .formatted(n(ld), n(lc), n(ld + lc), e(ld * td), e(lc * tc), e(ld * td + lc * tc)));
     }
 
+    private void readErrors() {
+      var errors = a.readErrors();
+      if (!errors.none()) {
+        step(
+            "Read errors",
+            "lT -> lT + u, u = errors per bit x 8 x bytes of a shard",
+            "u = %s x 8 x %s = %s"
+                .formatted(
+                    n(errors.perBit()), Figures.bytes(errors.shardBytes()), e(errors.perShard())));
+      }
+    }
+
+    private void rebuildWithoutRedundancy() {
+      double bad = a.stripe().strata().getFirst().badWithin(0);
+      if (bad > 0 && t > 0) {
+        double count = code.k() * a.fleet().stripesPerGroup() * bad;
+        step(
+            "Bad shards in a rebuild without redundancy",
+            "b = k x stripes of a group x P(corrupt or unreadable); P(loss) = 1 - e^-b",
+            "b = %d x %s x %s = %s, P(loss) = %s"
+                .formatted(
+                    code.k(),
+                    n(a.fleet().stripesPerGroup()),
+                    e(bad),
+                    n(count),
+                    Figures.percent(-Math.expm1(-count))));
+      }
+    }
+
     private void azs() {
       if (a.layout().isEmpty()) {
         return;
@@ -240,12 +271,12 @@ public record DurabilityExplanation(List<Step> steps) {
               it ->
                   step(
                       "Many nodes lost at once",
-                      "p = sum_{j>m} C(n,j) C(N-n,f-j) / C(N,f); one stripe: rate x p; any of G"
+                      "p = sum_{j>m} C(n,j) C(N-n,f-j) / C(N,f); one stripe: rate x (p + losses before the repair); any of G"
                           + " groups: 1-(1-p)^G",
                       "p = %s; one stripe %s per year; any of %s groups %s per event"
                           .formatted(
                               e(it.groups().groupLost(code, it.deadNodes())),
-                              e(it.perStripeAndYear(code)),
+                              e(it.perStripeAndYear(a.stripe())),
                               n(it.groups().groupCount()),
                               e(it.groups().anyLost(code, it.deadNodes())))));
     }
@@ -265,7 +296,7 @@ public record DurabilityExplanation(List<Step> steps) {
               .formatted(terms, e(claim.lossPerStripeYear()), claim.ninesPerStripe()));
       step(
           "The fleet: how often, and how much",
-          "groups in use x L, but one event for all groups that an AZ or many nodes destroy together",
+          "groups in use x (losses of a whole group + repairs that meet too many bad shards), but one event for all groups that an AZ or many nodes destroy together",
           "%s groups: %s events per year, %s; each destroys %s of %s objects"
               .formatted(
                   n(a.fleet().groupsInUse()),

@@ -69,7 +69,7 @@ public record ExactChain() implements Model {
           meanTimesUp(redundancy.n(), redundancy.tolerance(), l, repairs, oneAtATime)) {
         years += up;
       }
-      return years;
+      return Math.min(years, 1 / Estimate.LEAST_LOSS);
     }
     return eliminate(redundancy, l, repairs, oneAtATime);
   }

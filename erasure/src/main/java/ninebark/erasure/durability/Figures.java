@@ -14,6 +14,9 @@ public final class Figures {
     if (value == 0) {
       return "0";
     }
+    if (value == Double.POSITIVE_INFINITY) {
+      return "over 1e308";
+    }
     return String.format(Locale.ROOT, "%.2e", value)
         .replaceFirst("\\.?0+e", "e")
         .replaceFirst("e([+-])0", "e$1")

@@ -1,8 +1,8 @@
 package ninebark.erasure.durability;
 
 /**
- * The stored data and its placement groups. Stripes of one group share their disks, so they are
- * lost together: the groups decide how often data is lost, the objects only how much.
+ * The stored data and its placement groups. Stripes of one group share their disks, so failed disks
+ * destroy them together, whereas corruption and read errors strike single stripes.
  *
  * <p>Source: Greenan, Plank and Wylie, "Mean time to meaningless", HotStorage 2010.
  */
@@ -16,14 +16,18 @@ public record Fleet(double objectCount, double stripesPerObject, double groupCou
     }
   }
 
-  /** Returns the expected number of groups that hold a stripe of one object. */
-  public double groupsOfAnObject() {
-    return groupsHolding(stripesPerObject, groupCount);
+  public double stripeCount() {
+    return objectCount * stripesPerObject;
+  }
+
+  /** Returns the mean number of stripes in a group that holds any. */
+  public double stripesPerGroup() {
+    return stripeCount() / groupsInUse();
   }
 
   /** Returns the expected number of groups that hold any stripe. */
   public double groupsInUse() {
-    return groupsHolding(objectCount * stripesPerObject, groupCount);
+    return groupsHolding(stripeCount(), groupCount);
   }
 
   /**

@@ -30,7 +30,8 @@ public record PlacementGroups(int nodeCount, double groupCount) {
     return Math.min(1, lost);
   }
 
-  private double hypergeometric(int n, int j, int dead) {
+  /** Returns the probability that exactly j of the n nodes of a group are among the dead ones. */
+  double hypergeometric(int n, int j, int dead) {
     // C(n,j) C(N-n,dead-j) / C(N,dead) as a product of ratios, which avoids overflow.
     double p = Combinatorics.choose(n, j);
     for (int i = 0; i < j; i++) {

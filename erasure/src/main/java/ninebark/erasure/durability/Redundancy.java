@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * The properties of a code that matter for losses: the number of shards, their families, and the
@@ -14,6 +15,9 @@ import java.util.regex.Pattern;
  * counted per family.
  */
 public sealed interface Redundancy {
+  /** The widest code. Beyond it, the number of loss patterns does not fit a double. */
+  int MAX_SHARDS = 1000;
+
   /** A set of shards whose losses are equivalent. Local groups of one size are interchangeable. */
   record Family(boolean isLocalGroup, int size) {}
 
@@ -34,9 +38,9 @@ public sealed interface Redundancy {
 
   /**
    * Returns the number of shards read to repair one data shard if no other shard of the stripe is
-   * missing.
+   * missing. For a code that reads parts of shards, it is the mean over all shards.
    */
-  int repairReads();
+  double repairReads();
 
   /** Returns the usual notation. */
   String label();
@@ -76,38 +80,107 @@ public sealed interface Redundancy {
     return LossPatterns.fatal(this, lostPerFamily, more);
   }
 
-  /** Reed-Solomon: any {@code k} of {@code k+m} shards suffice. With k = 1 these are copies. */
-  record ReedSolomon(int k, int m) implements Redundancy {
-    public ReedSolomon {
-      if (k < 1 || m < 0 || k + m > 255) {
-        throw new IllegalArgumentException(
-            "RS(k,m) needs k >= 1, m >= 0 and k+m <= 255, found k=" + k + ", m=" + m);
-      }
+  /** A maximum distance separable code: any {@code k} of its {@code k+m} shards suffice. */
+  sealed interface Mds extends Redundancy {
+    int m();
+
+    @Override
+    default int n() {
+      return k() + m();
     }
 
     @Override
-    public int n() {
-      return k + m;
-    }
-
-    @Override
-    public List<Family> families() {
+    default List<Family> families() {
       return List.of(new Family(false, n()));
     }
 
     @Override
-    public int deficit(List<Integer> lostPerFamily) {
-      return Math.max(0, lostPerFamily.getFirst() - m);
+    default int deficit(List<Integer> lostPerFamily) {
+      return Math.max(0, -remainingRedundancy(lostPerFamily));
     }
 
     @Override
-    public int repairReads() {
+    default int remainingRedundancy(List<Integer> lostPerFamily) {
+      return m() - lostPerFamily.getFirst();
+    }
+
+    @Override
+    default double fatalPatterns(List<Integer> lostPerFamily, int more) {
+      return more > remainingRedundancy(lostPerFamily)
+          ? Combinatorics.choose(n() - lostPerFamily.getFirst(), more)
+          : 0;
+    }
+  }
+
+  private static void requireShape(String name, int k, int leastK, int m, int leastM) {
+    if (k < leastK || m < leastM || k + m > MAX_SHARDS) {
+      throw new IllegalArgumentException(
+          "%s(k,m) needs k >= %d, m >= %d and k+m <= %d, found k=%d, m=%d"
+              .formatted(name, leastK, leastM, MAX_SHARDS, k, m));
+    }
+  }
+
+  /** Reed-Solomon, which reads {@code k} whole shards for a repair. With k = 1 these are copies. */
+  record ReedSolomon(int k, int m) implements Mds {
+    public ReedSolomon {
+      requireShape("RS", k, 1, m, 0);
+    }
+
+    @Override
+    public double repairReads() {
       return k;
     }
 
     @Override
     public String label() {
       return k == 1 ? n() + "x" : "RS(" + k + "," + m + ")";
+    }
+  }
+
+  /**
+   * The Clay code, which reads 1/m of each other shard for a repair (Vajha and others, "Clay
+   * Codes", FAST 2018).
+   */
+  record Clay(int k, int m) implements Mds {
+    public Clay {
+      requireShape("Clay", k, 2, m, 2);
+    }
+
+    @Override
+    public double repairReads() {
+      return (n() - 1.0) / m;
+    }
+
+    @Override
+    public String label() {
+      return "Clay(" + k + "," + m + ")";
+    }
+  }
+
+  /**
+   * Hitchhiker-XOR+ (Rashmi and others, SIGCOMM 2014). It divides all but r data shards into m-1
+   * sets. A repair reads k+s half shards in a set of s, k+r+m-2 outside the sets, and 2k for a
+   * parity. The code uses the r with the fewest reads.
+   */
+  record Hitchhiker(int k, int m) implements Mds {
+    public Hitchhiker {
+      requireShape("Hitchhiker", k, 2, m, 2);
+    }
+
+    @Override
+    public double repairReads() {
+      return IntStream.range(0, k).map(this::halvesToRepairAll).min().orElseThrow() / (2.0 * n());
+    }
+
+    private int halvesToRepairAll(int outside) {
+      int inSets =
+          AzLayout.evenSizes(k - outside, m - 1).stream().mapToInt(size -> size * (k + size)).sum();
+      return inSets + outside * (k + outside + m - 2) + m * 2 * k;
+    }
+
+    @Override
+    public String label() {
+      return "Hitchhiker(" + k + "," + m + ")";
     }
   }
 
@@ -208,7 +281,7 @@ public sealed interface Redundancy {
     }
 
     @Override
-    public int repairReads() {
+    public double repairReads() {
       return groupSize() - 1;
     }
 
@@ -236,13 +309,13 @@ public sealed interface Redundancy {
 
   /**
    * Parses {@code rs:6,2}, {@code RS(6,2)}, {@code 17+3}, {@code 3x}, {@code lrc:12,2,2}, {@code
-   * azlrc:12,3,6}.
+   * azlrc:12,3,6}, {@code clay:10,4}, {@code hitchhiker:10,4}.
    */
   static Redundancy parse(String text) {
     var match = Spelling.TEXT.matcher(text.strip());
     if (!match.matches()) {
       throw new IllegalArgumentException(
-          "expected a scheme such as rs:6,2, 17+3, 3x, lrc:12,2,2 or azlrc:12,3,6, found '%s'"
+          "expected a scheme such as rs:6,2, 17+3, 3x, clay:10,4, hitchhiker:10,4, lrc:12,2,2 or azlrc:12,3,6, found '%s'"
               .formatted(text));
     }
     if (match.group("copies") != null) {
@@ -265,6 +338,8 @@ public sealed interface Redundancy {
     }
     return switch (name) {
       case "rs" -> rs(numbers.get(0), numbers.get(1));
+      case "clay" -> new Clay(numbers.get(0), numbers.get(1));
+      case "hitchhiker" -> new Hitchhiker(numbers.get(0), numbers.get(1));
       case "rep", "replication" -> copies(numbers.get(0));
       case "lrc" -> lrc(numbers.get(0), numbers.get(1), numbers.get(2));
       case "azlrc", "az-lrc" -> azLrc(numbers.get(0), numbers.get(1), numbers.get(2));
@@ -276,9 +351,9 @@ public sealed interface Redundancy {
   final class Spelling {
     private static final Pattern TEXT =
         Pattern.compile(
-            "(?<copies>\\d{1,3})[x×]|(?<data>\\d{1,3})\\+(?<parity>\\d{1,3})"
-                + "|(?<name>(?i:rs|rep|replication|lrc|azlrc|az-lrc))[:(]"
-                + "(?<numbers>\\s*\\d{1,3}(?:\\s*,\\s*\\d{1,3})*)\\s*\\)?");
+            "(?<copies>\\d{1,6})[x×]|(?<data>\\d{1,6})\\+(?<parity>\\d{1,6})"
+                + "|(?<name>(?i:rs|clay|hitchhiker|rep|replication|lrc|azlrc|az-lrc))[:(]"
+                + "(?<numbers>\\s*\\d{1,6}(?:\\s*,\\s*\\d{1,6})*)\\s*\\)?");
 
     private Spelling() {}
   }

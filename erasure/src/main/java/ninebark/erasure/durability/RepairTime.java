@@ -8,7 +8,7 @@ import java.time.Duration;
  */
 public sealed interface RepairTime {
   /** Returns the mean for a code that reads {@code readsPerShard} shards to repair one. */
-  Duration mean(int readsPerShard);
+  Duration mean(double readsPerShard);
 
   /** A given total, measured or required, detection and queue included. */
   record Given(Duration mean) implements RepairTime {
@@ -17,7 +17,7 @@ public sealed interface RepairTime {
     }
 
     @Override
-    public Duration mean(int readsPerShard) {
+    public Duration mean(double readsPerShard) {
       return mean;
     }
   }
@@ -35,21 +35,12 @@ public sealed interface RepairTime {
     }
 
     @Override
-    public Duration mean(int readsPerShard) {
-      return mean((double) readsPerShard);
-    }
-
-    /** Returns the mean for a code that reads parts of shards, or not as many for each position. */
     public Duration mean(double readsPerShard) {
-      return detect.plus(queue).plus(transfer(readsPerShard));
+      return detect.plus(queue).plus(repair(readsPerShard));
     }
 
     /** Returns the time without detection and queue. */
-    public Duration repair(int readsPerShard) {
-      return transfer(readsPerShard);
-    }
-
-    private Duration transfer(double readsPerShard) {
+    public Duration repair(double readsPerShard) {
       return seconds(diskBytes * (1 + readsPerShard) / (peerCount * peerBytesPerSecond));
     }
   }
@@ -65,7 +56,7 @@ public sealed interface RepairTime {
     }
 
     @Override
-    public Duration mean(int readsPerShard) {
+    public Duration mean(double readsPerShard) {
       return detect.plus(queue).plus(seconds(diskBytes / writeBytesPerSecond));
     }
   }

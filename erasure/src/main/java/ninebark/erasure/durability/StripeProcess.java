@@ -1,7 +1,6 @@
 package ninebark.erasure.durability;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -12,14 +11,45 @@ import java.util.List;
 public record StripeProcess(
     Redundancy redundancy, List<Stratum> strata, AssumedRepairOrder order, RepairSpread spread) {
 
-  /** A share of the stripes with the same loss rate and the same mean time to repair. */
-  public record Stratum(double share, FailureRate loss, Duration timeToRepair) {
+  /** A share of the stripes whose shards are lost in the same ways and equally often. */
+  public record Stratum(
+      double share,
+      FailureRate disks,
+      Duration rebuild,
+      LatentCorruption latent,
+      ReadErrors readErrors) {
+    /** Returns the rate at which a shard is lost, with its disk or by corruption. */
+    public FailureRate loss() {
+      return disks.plus(latent.perShard());
+    }
+
+    /**
+     * Returns the one mean time to repair with which a shard is unusable for the same share of the
+     * time as through all causes together.
+     */
+    public Duration timeToRepair() {
+      return badWithin(0) == 0 || lossPerYear() == 0
+          ? rebuild
+          : JulianYear.ofYears((failedWithin(0) + badWithin(0)) / lossPerYear());
+    }
+
+    /** Returns about the probability that a disk is missing now or fails within so many years. */
+    double failedWithin(double years) {
+      return disks.perYear() * (JulianYear.yearsIn(rebuild) + years);
+    }
+
+    /** Returns the same for a shard that is corrupt or unreadable on a working disk. */
+    double badWithin(double years) {
+      return latent.perShard().perYear() * (JulianYear.yearsIn(latent.exposure()) + years)
+          + readErrors.perShard();
+    }
+
     double lossPerYear() {
-      return loss.perYear();
+      return loss().perYear();
     }
 
     double repairYears() {
-      return JulianYear.yearsIn(timeToRepair);
+      return JulianYear.yearsIn(timeToRepair());
     }
   }
 
@@ -35,44 +65,18 @@ public record StripeProcess(
   public static StripeProcess of(Redundancy redundancy, FailureRate loss, Duration timeToRepair) {
     return new StripeProcess(
         redundancy,
-        List.of(new Stratum(1, loss, timeToRepair)),
+        List.of(new Stratum(1, loss, timeToRepair, LatentCorruption.NONE, ReadErrors.NONE)),
         AssumedRepairOrder.PARALLEL,
         new RepairSpread.Exponential());
   }
 
-  /**
-   * Returns a process that includes silent corruption and bad batches: two causes of a lost shard,
-   * with one mean time to repair.
-   */
-  static StripeProcess of(
-      Redundancy redundancy,
-      FailureRate disks,
-      Duration repair,
-      AssumedRepairOrder order,
-      RepairSpread spread,
-      BatchSpread batches,
-      LatentCorruption latent) {
-    var strata = new ArrayList<Stratum>();
-    if (batches.none()) {
-      strata.add(stratum(1, disks, repair, latent));
-    } else {
-      strata.add(stratum(batches.share(), disks.times(batches.multiplier()), repair, latent));
-      strata.add(
-          stratum(1 - batches.share(), disks.times(batches.multiplierOfTheRest()), repair, latent));
-    }
-    return new StripeProcess(redundancy, strata, order, spread);
-  }
-
-  private static Stratum stratum(
-      double share, FailureRate disks, Duration repair, LatentCorruption latent) {
-    if (latent.none()) {
-      return new Stratum(share, disks, repair);
-    }
-    var loss = disks.plus(latent.perShard());
-    double missing =
-        disks.perYear() * JulianYear.yearsIn(repair)
-            + latent.perShard().perYear() * JulianYear.yearsIn(latent.exposure());
-    return new Stratum(share, loss, JulianYear.ofYears(missing / loss.perYear()));
+  /** Returns the process of the stripes of one stratum. */
+  StripeProcess only(Stratum it) {
+    return new StripeProcess(
+        redundancy,
+        List.of(new Stratum(1, it.disks, it.rebuild, it.latent, it.readErrors)),
+        order,
+        spread);
   }
 
   public StripeProcess with(AssumedRepairOrder newOrder, RepairSpread newSpread) {

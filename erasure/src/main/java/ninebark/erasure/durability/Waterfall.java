@@ -11,6 +11,7 @@ public record Waterfall(List<Step> steps) {
     QUEUE("one repair at a time"),
     BATCHES("bad batches"),
     LATENT("silent corruption"),
+    READ_ERRORS("read errors"),
     ONE_AZ("one AZ destroyed"),
     TWO_AZS("two AZs destroyed"),
     MASS("many nodes lost at once"),
@@ -51,8 +52,10 @@ public record Waterfall(List<Step> steps) {
     steps.add(new Step(Cause.BATCHES, exact(with), !assumptions.batches().none()));
 
     with = with.withLatent(assumptions.latent());
-    double loss = exact(with);
-    steps.add(new Step(Cause.LATENT, loss, !assumptions.latent().none()));
+    steps.add(new Step(Cause.LATENT, exact(with), !assumptions.latent().none()));
+
+    double loss = exact(with.withReadErrors(assumptions.readErrors()));
+    steps.add(new Step(Cause.READ_ERRORS, loss, !assumptions.readErrors().none()));
 
     for (var added : beyondTheStripe(assumptions)) {
       loss += added.lossPerYear();
@@ -70,8 +73,8 @@ public record Waterfall(List<Step> steps) {
             .map(layout -> azLoss.oneAzPerYear(layout, assumptions.stripe()))
             .orElse(0.0);
     double twoAzs = assumptions.layout().map(azLoss::twoAzsPerYear).orElse(0.0);
-    var redundancy = assumptions.redundancy();
-    double mass = assumptions.massFailure().map(it -> it.perStripeAndYear(redundancy)).orElse(0.0);
+    double mass =
+        assumptions.massFailure().map(it -> it.perStripeAndYear(assumptions.stripe())).orElse(0.0);
     double floor = assumptions.floor().perYear();
     return List.of(
         new Step(Cause.ONE_AZ, oneAz, !azLoss.none()),

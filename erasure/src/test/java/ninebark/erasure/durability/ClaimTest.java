@@ -22,6 +22,7 @@ class ClaimTest {
           .withBatches(new BatchSpread(0.1, 5))
           .withLatent(
               new LatentCorruption(FailureRate.perYear(1e-4), Duration.ofDays(14), Duration.ZERO))
+          .withReadErrors(new ReadErrors(1e-14, 4e6))
           .withAzLoss(
               AzLayout.even(PLAIN.redundancy(), 3),
               new AzLoss(
@@ -115,7 +116,8 @@ class ClaimTest {
     var code = PLAIN.redundancy();
     var few = new MassFailure(FailureRate.perYear(1), 9, new PlacementGroups(300, 100));
     var many = new MassFailure(FailureRate.perYear(1), 9, new PlacementGroups(300, 30_000));
-    assertThat(few.perStripeAndYear(code)).isEqualTo(many.perStripeAndYear(code));
+    assertThat(few.perStripeAndYear(PLAIN.stripe()))
+        .isEqualTo(many.perStripeAndYear(PLAIN.stripe()));
     assertThat(many.anyPerYear(code)).isGreaterThan(100 * few.anyPerYear(code));
   }
 

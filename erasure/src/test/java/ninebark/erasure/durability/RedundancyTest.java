@@ -23,6 +23,9 @@ class RedundancyTest {
           17+3         | RS(17,3)
           3x           | 3x
           rep:3        | 3x
+          rs:300,100   | RS(300,100)
+          clay:10,4    | Clay(10,4)
+          Hitchhiker(6,2) | Hitchhiker(6,2)
           lrc:12,2,2   | LRC(12,2,2)
           azlrc:12,3,6 | AZ-LRC(12,3,6)
           """)

@@ -18,6 +18,7 @@ import ninebark.erasure.durability.Fleet;
 import ninebark.erasure.durability.LatentCorruption;
 import ninebark.erasure.durability.MassFailure;
 import ninebark.erasure.durability.PlacementGroups;
+import ninebark.erasure.durability.ReadErrors;
 import ninebark.erasure.durability.Redundancy;
 import ninebark.erasure.durability.RepairSpread;
 import ninebark.erasure.durability.RepairTime;
@@ -135,6 +136,21 @@ final class AssumptionOptions {
   private Duration corruptionRepair = Duration.ZERO;
 
   @Option(
+      names = "--read-errors",
+      paramLabel = "RATE",
+      description =
+          "Unrecoverable read errors per bit read, from the data sheet of the disks, such as 1e-14. Scrubs do not prevent them. Default: not counted.")
+  private double readErrors;
+
+  @Option(
+      names = "--shard",
+      paramLabel = "BYTES",
+      converter = ByteSizeConverter.class,
+      description =
+          "Size of a shard, for --read-errors. With --objects, --stripes and --groups, it decides how much a rebuild reads. Default: 4MB.")
+  private ByteSize shard = new ByteSize(4_000_000);
+
+  @Option(
       names = "--az-loss-rate",
       paramLabel = "RATE",
       description =
@@ -169,7 +185,7 @@ final class AssumptionOptions {
   @Option(
       names = "--groups",
       description =
-          "Placement groups in the fleet. The stripes of a group are lost together. Default: 300.")
+          "Placement groups in the fleet. The stripes of a group share their disks. Default: 300.")
   private double groups = 300;
 
   @Option(
@@ -212,6 +228,7 @@ final class AssumptionOptions {
             .withOrder(order, spread())
             .withLatent(
                 new LatentCorruption(FailureRate.perYear(corruption), scrub, corruptionRepair))
+            .withReadErrors(new ReadErrors(readErrors, (double) shard.bytes()))
             .withFleet(new Fleet(objects, stripes, groups))
             .withFloor(FailureRate.perYear(floor));
     if (batch.isPresent()) {

@@ -20,7 +20,7 @@ record ClaimView(
     String scheme,
     double bytesPerByte,
     int toleratedLosses,
-    int shardsReadPerRepair,
+    double shardsReadPerRepair,
     Optional<List<Integer>> shardsPerAz,
     double missingHours,
     Loss perStripe,

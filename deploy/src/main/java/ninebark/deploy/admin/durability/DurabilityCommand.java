@@ -58,6 +58,7 @@ import picocli.CommandLine.Spec;
       "  ninebark durability --scheme rs:5,4 --az 3/3/3 --az-loss-rate 1e-4 --corruption 1e-4"
           + " --scrub 14d",
       "  ninebark durability --scheme rs:6,2 --method all --explain",
+      "  ninebark durability --scheme rs:3,1 --repair 2d --read-errors 1e-14 --objects 4e6 --groups 1",
       "  ninebark durability --scheme rs:10,4 --first-day rs:6,2 --index-copies 3",
       "  ninebark durability compare rs:6,2 rs:5,4 3x --az 3 --az-loss-rate 1e-3",
       "  ninebark durability --common-mistakes",
@@ -84,7 +85,7 @@ public final class DurabilityCommand implements Callable<Integer> {
       names = "--scheme",
       description =
           "rs:6,2, 17+3, 3x, lrc:12,2,2 (local parities over data), azlrc:12,3,6 (over global"
-              + " parities too). Default: ${DEFAULT-VALUE}.")
+              + " parities too), clay:10,4, hitchhiker:10,4. A code may have 1000 shards, an LRC 255. Default: ${DEFAULT-VALUE}.")
   private String scheme = DEFAULT_SCHEME;
 
   @Option(
@@ -366,7 +367,7 @@ public final class DurabilityCommand implements Callable<Integer> {
           a.redundancy().label(),
           a.layout().map(Object::toString).orElse(""),
           String.format(Locale.ROOT, "%.2f", a.redundancy().overhead()),
-          a.redundancy().repairReads(),
+          Figures.number(a.redundancy().repairReads()),
           a.layout()
               .map(
                   it ->

@@ -1,8 +1,11 @@
 // The models of the Java package ninebark.erasure.durability, under the same names. They know nothing of the page.
 // LabPageTest compares them with the commands. Times are in years, rates per year.
 const HOURS = 8766, SECOND = 1 / 3600 / HOURS, DAY = 24 / HOURS;
+/** The loss that is reported for any smaller one, which could be rounded to zero. */
+const LEAST_LOSS = 1e-300;
 const sum = list => list.reduce((all, one) => all + one, 0);
 const upTo = count => Array.from({length: count}, (_, i) => i);
+const evenSizes = (total, count) => upTo(count).map(i => Math.floor(total / count) + (i < total % count ? 1 : 0));
 
 function cached(compute) {
   const known = new Map();
@@ -21,7 +24,9 @@ function choose(n, r) {
   for (let i = 1; i <= r; i++) ways = ways * (n - r + i) / i;
   return ways;
 }
+const factorial = n => n < 2 ? 1 : n * factorial(n - 1);
 const atLeastOnce = (p, trials) => p >= 1 ? 1 : -Math.expm1(trials * Math.log1p(-p));
+const binomial = (n, events, p) => events < 0 || events > n ? 0 : choose(n, events) * p ** events * (events === n ? 1 : Math.exp((n - events) * Math.log1p(-p)));
 const withinAYear = rate => -Math.expm1(-rate);
 const ninesOf = rate => -Math.log10(withinAYear(rate));
 
@@ -55,6 +60,13 @@ function redundancy({label, k, families, localGroups, globalParities, repairRead
 const rs = cached((k, m) => redundancy({label: k === 1 ? `${1 + m}x` : `RS(${k},${m})`, k, families: [k + m],
   localGroups: 0, globalParities: m, repairReads: k}));
 
+const clay = cached((k, m) => ({...rs(k, m), label: `Clay(${k},${m})`, repairReads: (k + m - 1) / m}));
+
+const hitchhiker = cached((k, m) => {
+  const halvesToRepairAll = outside => sum(evenSizes(k - outside, m - 1).map(size => size * (k + size))) + outside * (k + outside + m - 2) + m * 2 * k;
+  return {...rs(k, m), label: `Hitchhiker(${k},${m})`, repairReads: Math.min(...upTo(k).map(halvesToRepairAll)) / (2 * (k + m))};
+});
+
 const lrc = cached((k, l, g, coversGlobal) => {
   const size = k / l + 1 + (coversGlobal ? g / l : 0);
   return redundancy({label: `${coversGlobal ? 'AZ-' : ''}LRC(${k},${l},${g})`, k, localGroups: l, globalParities: g,
@@ -79,7 +91,7 @@ function exactLoss(code, l, repairTime, isSerial = false) {
     last = (1 + (isSerial ? Math.min(i, 1) : i) / repairTime * last) / ((code.n - i) * l);
     years += last;
   }
-  return 1 / years;
+  return Math.max(LEAST_LOSS, 1 / years);
 }
 
 /** State elimination over the losses per family, with the local groups sorted. It needs no subtraction. */
@@ -115,13 +127,38 @@ function eliminate(code, l, repairs, isSerial) {
   return lost[0] / years[0];
 }
 
-const closedForm = (code, l, repairTime) =>
-  (code.tolerance + 1) * code.fatalSets(code.nothingLost)[code.tolerance + 1] * l * (l * repairTime) ** code.tolerance;
+const closedForm = (code, l, repairTime) => Math.max(LEAST_LOSS,
+  upTo(code.tolerance).reduce(term => term * l * repairTime, (code.tolerance + 1) * code.fatalSets(code.nothingLost)[code.tolerance + 1] * l));
+
+// ---- From one stripe to its group. Failed drives strike all stripes, but bad shards (corrupt or unreadable) single ones. ----
+
+function ofAnyStripe(lossOfOne, occasions, stripes) {
+  const chance = Math.min(1, lossOfOne / occasions);
+  return lossOfOne * (chance > 0 ? atLeastOnce(chance, stripes) / chance : stripes);
+}
+
+/** Returns how often per year a group loses data, from the loss of one of its stripes. */
+function groupLoss({n, tolerance: t}, kind, loss, isSerial, stripes) {
+  if (loss === 0 || kind.badWithin(0) === 0) return loss;
+  const missing = kind.failedWithin(0), lastIsDisk = kind.disks / kind.l, earlierIsDisk = missing / (missing + kind.badWithin(0));
+  const lossWith = disks => loss * (lastIsDisk * binomial(t, disks - 1, earlierIsDisk) + (1 - lastIsDisk) * binomial(t, disks, earlierIsDisk));
+  const occasions = earlier => n * kind.disks * binomial(n - 1, earlier, missing / (1 + missing)) * (isSerial ? factorial(earlier) : 1);
+  return stripes * lossWith(0) + lossWith(t + 1) + sum(upTo(t).map(earlier => ofAnyStripe(lossWith(earlier + 1), occasions(earlier), stripes)));
+}
+
+/** A group that has lost several shards at once, and loses data with `fatal` of the `alive` others. */
+function weakened(alive, fatal, bad, failedTogether) {
+  const failed = upTo(fatal + 1).map(failedTogether), occasions = failed.map((p, disks) => Math.min(1, choose(alive, disks) * p));
+  const parts = failed.map((p, disks) => choose(fatal, disks) * bad ** (fatal - disks) * p), lossOfOneSet = sum(parts);
+  const lossOfAny = lossOfOne => stripes => lossOfOneSet === 0 ? atLeastOnce(lossOfOne, bad ? stripes : 1)
+    : Math.min(1, sum(parts.map((part, disks) => ofAnyStripe(part / lossOfOneSet * lossOfOne, occasions[disks], disks < fatal ? stripes : 1))));
+  return {lossOfOneSet, lossOfAny};
+}
 
 // ---- AZs. A layout lists the shards per family for each AZ. ----
 
 function evenLayout(code, azCount) {
-  const sizes = upTo(azCount).map(az => Math.floor(code.n / azCount) + (az < code.n % azCount ? 1 : 0));
+  const sizes = evenSizes(code.n, azCount);
   if (code.families.length > 1 && code.families.join() === sizes.join()) {
     return sizes.map((size, az) => code.families.map((_, f) => f === az ? size : 0));
   }
@@ -139,17 +176,25 @@ function evenLayout(code, azCount) {
 const together = (code, azs) => code.families.map((_, f) => sum(azs.map(az => az[f])));
 const remainingAfterAz = (code, layout) => Math.min(...layout.map(code.remaining));
 
-/** Returns the probability that a stripe is lost before a destroyed AZ is repaired. */
-function fatalBeforeRepaired(code, lost, {l, repairTime}, a) {
-  const anyOrder = undecodable(code, lost, withinAYear(l * (a.azRepair + repairTime))), fatal = code.remaining(lost) + 1;
-  if (fatal <= 0 || a.noPriority) return anyOrder;
-  return Math.min(anyOrder, sum(upTo(fatal + 1).map(before => {
-    let chance = code.fatalSets(lost)[fatal] * choose(fatal, before) * (l * repairTime) ** before;
-    for (let waiting = before; waiting < fatal; waiting++) {
-      chance *= (fatal - waiting) * (waiting === 0 ? l * a.azRepair : l * a.urgent / waiting);
-    }
-    return chance;
-  })));
+/** Returns the probability that so many given drives are missing together before a destroyed AZ is repaired. */
+function failedTogether(disks, kind, a) {
+  const anyOrder = Math.min(1, kind.failedWithin(a.azRepair)) ** disks;
+  if (a.noPriority) return anyOrder;
+  let chance = 0, others = 1, sets = 1;
+  for (let before = disks; before >= 0; before--) {
+    chance += sets * kind.failedWithin(0) ** before * others;
+    others *= (disks - before + 1) * kind.disks * (before <= 1 ? a.azRepair : a.urgent / (before - 1));
+    sets = sets * before / (disks - before + 1);
+  }
+  return chance < anyOrder ? chance : anyOrder;
+}
+
+/** Returns the probability that a group loses data before a destroyed AZ is repaired, as a function of its stripes. */
+function fatalBeforeRepaired(code, lost, kind, a) {
+  const anyOrder = undecodable(code, lost, withinAYear(kind.l * (a.azRepair + kind.repairTime))), fatal = code.remaining(lost) + 1;
+  if (fatal <= 0) return () => 1;
+  const group = weakened(code.n - sum(lost), fatal, Math.min(1, kind.badWithin(a.azRepair)), disks => failedTogether(disks, kind, a));
+  return group.lossOfAny(a.noPriority ? anyOrder : Math.min(anyOrder, code.fatalSets(lost)[fatal] * group.lossOfOneSet));
 }
 
 function twoAzsPerYear(code, layout, a) {
@@ -158,13 +203,26 @@ function twoAzsPerYear(code, layout, a) {
   return pairs * a.azLossRate * withinAYear(a.azLossRate * a.azRepair);
 }
 
-/** Returns the probability that one group is lost with so many random nodes. */
-function groupLost(code, nodes, dead) {
-  return Math.min(1, sum(code.fatalSets(code.nothingLost).slice(0, dead + 1).map((p, j) => {
-    for (let i = 0; i < j; i++) p *= (dead - i) / (nodes - i);
-    for (let i = 0; i < code.n - j; i++) p *= (nodes - dead - i) / (nodes - j - i);
-    return p;
-  })));
+/** Returns the probability that exactly j of the n nodes of a group are among the lost ones. */
+function hypergeometric(n, j, {nodes, lostNodes}) {
+  let p = choose(n, j);
+  for (let i = 0; i < j; i++) p *= (lostNodes - i) / (nodes - i);
+  for (let i = 0; i < n - j; i++) p *= (nodes - lostNodes - i) / (nodes - j - i);
+  return p;
+}
+
+/** Returns the probability that a group loses data with many random nodes or before their repair, as a function of its stripes. */
+function lostWithNodes(code, kind, a) {
+  const failed = Math.min(1, kind.failedWithin(kind.rebuild)), bad = Math.min(1, kind.badWithin(kind.rebuild));
+  const byDead = code.fatalSets(code.nothingLost).slice(0, a.lostNodes + 1).map((fatalSets, dead) => {
+    const alive = code.n - dead, fatal = Math.max(1, code.tolerance + 1 - dead), atOnce = fatalSets / choose(code.n, dead);
+    const p = hypergeometric(code.n, dead, a);
+    if (dead === 0 || alive < code.k) return () => p * atOnce;
+    const later = weakened(alive, fatal, bad, disks => failed ** disks).lossOfAny(lacking(alive - fatal + 1, alive, failed + bad));
+    const bySecondEvent = a.events * kind.rebuild * sum(upTo(Math.min(alive, a.lostNodes) + 1).slice(fatal).map(j => hypergeometric(alive, j, a)));
+    return stripes => p * (atOnce + (1 - atOnce) * (later(stripes) + bySecondEvent));
+  });
+  return stripes => sum(byDead.map(loss => loss(stripes)));
 }
 
 // ---- Claims. The assumptions `a` are the options of the command, in camel case. ----
@@ -172,39 +230,50 @@ function groupLost(code, nodes, dead) {
 const rebuildTime = (code, a) => SECOND * (a.singleSpare ? a.disk / a.singleSpare : a.disk * (1 + code.repairReads) / (a.peers * a.bw));
 const timeToRepair = (code, a) => a.repair ?? a.detect + a.queue + rebuildTime(code, a);
 const groupsHolding = (stripes, groups) => stripes === 1 ? 1 : groups * atLeastOnce(1 / groups, stripes);
+const unreadable = a => a.readErrors * 8 * a.shard;
 const independentLoss = (code, a) => exactLoss(code, a.afr, timeToRepair(code, a));
 
 /** Returns the kinds of stripes, each with its share, the loss rate of its shards and their mean time to repair. */
-function strata(code, a, batch, corruption) {
+function strata(code, a) {
+  const {batch, corruption} = a, rebuild = timeToRepair(code, a);
   const kinds = batch ? [[batch.share, batch.times], [1 - batch.share, (1 - batch.share * batch.times) / (1 - batch.share)]] : [[1, 1]];
-  const repairTime = timeToRepair(code, a), exposure = a.scrub / 2 + a.corruptionRepair;
+  const badWithin = years => corruption * (a.scrub / 2 + a.corruptionRepair + years) + unreadable(a);
   return kinds.map(([share, times]) => {
-    const disks = a.afr * times, l = disks + corruption;
-    return {share, l, repairTime: corruption ? (disks * repairTime + corruption * exposure) / l : repairTime};
+    const disks = a.afr * times, l = disks + corruption, failedWithin = years => disks * (rebuild + years);
+    return {share, disks, l, rebuild, failedWithin, badWithin, repairTime: l && badWithin(0) ? (failedWithin(0) + badWithin(0)) / l : rebuild};
   });
 }
 
 function claim(code, a) {
-  const isSerial = a.repairOrder === 'serial', layout = evenLayout(code, a.az), all = strata(code, a, a.batch, a.corruption);
-  const over = kinds => sum(kinds.map(kind => kind.share * exactLoss(code, kind.l, kind.repairTime, isSerial)));
-  const fatal = layout.map(lost => sum(all.map(kind => kind.share * fatalBeforeRepaired(code, lost, kind, a))));
-  const oneAz = groups => a.azLossRate * sum(fatal.map(p => atLeastOnce(p, groups)));
-  const mass = groups => a.lostNodes ? a.events * atLeastOnce(groupLost(code, a.nodes, a.lostNodes), groups) : 0;
-  const devices = over(all), twoAzs = twoAzsPerYear(code, layout, a);
-  const lossOfAny = groups => groups * (devices + a.floor) + oneAz(groups) + twoAzs + mass(groups);
+  const isSerial = a.repairOrder === 'serial', layout = evenLayout(code, a.az), all = strata(code, a);
+  const lossOf = kind => exactLoss(code, kind.l, kind.repairTime, isSerial);
+  const over = changed => sum(strata(code, {...a, ...changed}).map(kind => kind.share * lossOf(kind)));
+  /** Takes a function of a group's stripes for each kind, and returns their mean. */
+  const mean = losses => stripes => sum(all.map((kind, i) => kind.share * losses[i](stripes)));
+  const ofGroup = mean(all.map(lossOf).map((loss, i) => stripes => groupLoss(code, all[i], loss, isSerial, stripes)));
+  const fatal = layout.map(lost => mean(all.map(kind => fatalBeforeRepaired(code, lost, kind, a))));
+  const withNodes = a.lostNodes ? mean(all.map(kind => lostWithNodes(code, kind, a))) : () => 0;
+  const oneAz = (groups, each) => a.azLossRate * sum(fatal.map(p => atLeastOnce(p(each), groups)));
+  const mass = (groups, each) => a.events * atLeastOnce(withNodes(each), groups);
+  const devices = over({}), twoAzs = twoAzsPerYear(code, layout, a);
+  const lossOfAny = (stripes, allGroups) => {
+    const groups = groupsHolding(stripes, allGroups), each = stripes / groups;
+    return groups * (ofGroup(each) + a.floor) + oneAz(groups, each) + twoAzs + mass(groups, each);
+  };
   let loss = devices;
   const waterfall = [
     ['independent failures', true, independentLoss(code, a)],
-    ['one repair at a time', isSerial, over(strata(code, a, null, 0))],
-    ['bad batches', !!a.batch, over(strata(code, a, a.batch, 0))],
-    ['silent corruption', a.corruption > 0, devices],
-    ['one AZ destroyed', a.azLossRate > 0, loss += oneAz(1)],
+    ['one repair at a time', isSerial, over({batch: null, corruption: 0, readErrors: 0})],
+    ['bad batches', !!a.batch, over({corruption: 0, readErrors: 0})],
+    ['silent corruption', a.corruption > 0, over({readErrors: 0})],
+    ['read errors', a.readErrors > 0, devices],
+    ['one AZ destroyed', a.azLossRate > 0, loss += oneAz(1, 1)],
     ['two AZs destroyed', a.azLossRate > 0, loss += twoAzs],
-    ['many nodes lost at once', !!a.lostNodes, loss += mass(1)],
+    ['many nodes lost at once', !!a.lostNodes, loss += mass(1, 1)],
     ['software and operators', a.floor > 0, loss += a.floor],
   ].map(([cause, counted, loss]) => ({cause, counted, loss}));
   const fleet = groups => {
-    const perObject = lossOfAny(groupsHolding(a.stripes, groups)), events = lossOfAny(groupsHolding(a.objects * a.stripes, groups));
+    const perObject = lossOfAny(a.stripes, groups), events = lossOfAny(a.objects * a.stripes, groups);
     return {perObject, events, objectsPerEvent: events && a.objects * perObject / events, objectsPerYear: a.objects * withinAYear(perObject)};
   };
   return {layout, waterfall, loss, fleet};

@@ -1,6 +1,6 @@
 // Connects the address, the controls and the views.
 const STRIPE_OPTIONS = 'scheme afr repair detect queue disk peers bw single-spare'.split(' ');
-const CAUSE_OPTIONS = [...STRIPE_OPTIONS, ...'az repair-order batch corruption scrub corruption-repair az-loss-rate az-repair urgent no-priority nodes lost-nodes events floor'.split(' ')];
+const CAUSE_OPTIONS = [...STRIPE_OPTIONS, ...'az repair-order batch corruption scrub corruption-repair read-errors shard az-loss-rate az-repair urgent no-priority nodes lost-nodes events floor'.split(' ')];
 const FLEET_OPTIONS = [...CAUSE_OPTIONS, 'groups', 'objects', 'stripes', 'first-day', 'index-copies'];
 const AVAILABILITY_OPTIONS = 'scheme az az-up shared node-up network-up gateways replicas cells cells-per-customer'.split(' ');
 

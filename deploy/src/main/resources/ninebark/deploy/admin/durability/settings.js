@@ -1,6 +1,6 @@
 // The settings of the page. They have the names, the notation and the defaults of the commands' options, so an address
 // and a command line say the same.
-const MAX_SHARDS = 64;
+const MAX_SHARDS = 1000, MAX_LRC_SHARDS = 64;
 
 /** A kind of value: `read` returns undefined for a text that is not `expected`. */
 const kind = (expected, read) => ({expected, read});
@@ -26,15 +26,16 @@ const batch = kind('a share and a factor such as 10%:5, whose product is at most
   const [, share, times] = text.match(/^(\d+\.?\d*)%:(\d+\.?\d*)$/) ?? [];
   return share > 0 && times > 1 && share / 100 * times <= 1 ? {share: share / 100, times: +times} : undefined;
 });
-const scheme = kind(`a code such as 3x, rs:6,2 or lrc:12,2,2, with at most ${MAX_SHARDS} shards and 12 parities (LRC: 4 local, 6 global)`, text => {
+const scheme = kind(`a code such as 3x, rs:6,2, clay:10,4, hitchhiker:10,4 or lrc:12,2,2, with at most 13 copies or ${MAX_SHARDS} shards (LRC: ${MAX_LRC_SHARDS}, with 4 local and 6 global parities)`, text => {
   const [k, m, g] = (text.match(/\d+/g) ?? []).map(Number), coversGlobal = text.startsWith('az');
   if (/^\d+x$/.test(text)) return between(k, 1, 13) && rs(1, k - 1);
-  if (/^(rs:\d+,\d+|rs\(\d+,\d+\)|\d+\+\d+)$/.test(text)) return k >= 1 && m <= 12 && k + m <= MAX_SHARDS ? rs(k, m) : undefined;
-  const fits = k >= 1 && m >= 1 && m <= 4 && g <= 6 && k + m + g <= MAX_SHARDS && k % m === 0 && !(coversGlobal && g % m);
+  if (/^(rs:\d+,\d+|rs\(\d+,\d+\)|\d+\+\d+)$/.test(text)) return k >= 1 && k + m <= MAX_SHARDS ? rs(k, m) : undefined;
+  if (/^(clay|hitchhiker):\d+,\d+$/.test(text)) return k >= 2 && m >= 2 && k + m <= MAX_SHARDS ? (text.startsWith('clay') ? clay : hitchhiker)(k, m) : undefined;
+  const fits = k >= 1 && m >= 1 && m <= 4 && g <= 6 && k + m + g <= MAX_LRC_SHARDS && k % m === 0 && !(coversGlobal && g % m);
   return /^(az)?lrc:\d+,\d+,\d+$/.test(text) && fits ? lrc(k, m, g, coversGlobal) : undefined;
 });
 
-const SCHEMES = ['2x', '3x', 'rs:4,2', 'rs:6,2', 'rs:6,3', 'rs:5,4', 'rs:10,4', 'rs:11,7', '17+3', 'lrc:12,2,2', 'azlrc:12,3,6'];
+const SCHEMES = ['2x', '3x', 'rs:3,1', 'rs:4,2', 'rs:6,2', 'rs:6,3', 'rs:5,4', 'rs:10,4', 'rs:11,7', '17+3', 'lrc:12,2,2', 'azlrc:12,3,6', 'hitchhiker:10,4', 'clay:10,4'];
 const UPTIMES = '90 99 99.5 99.9 99.95 99.99 99.999 100';
 
 /** By name: label, kind, default, the steps of the slider or menu, and what the empty value means. "-" is the empty step. */
@@ -56,6 +57,8 @@ const SETTINGS = Object.fromEntries(Object.entries({
   'corruption': ['Silent corruptions per shard-year', real(0, 1000), '0', '0 1e-6 1e-5 1e-4 1e-3 1e-2'],
   'scrub': ['A full scrub takes', time(1), '14d', '1d 7d 14d 30d 90d 365d 1825d'],
   'corruption-repair': ['Time to repair a corrupt shard', time(0), '0s', '0s 1m 1h 1d'],
+  'read-errors': ['Read errors per bit (data sheet)', real(0, 1e-3), '0', '0 1e-17 1e-16 1e-15 1e-14 1e-13'],
+  'shard': ['Size of a shard', size(1, 1e12), '4MB', '4kB 64kB 512kB 1MB 4MB 16MB'],
   'az-loss-rate': ['Destructions of each AZ per year', real(0, 1), '0', '0 1e-6 1e-5 1e-4 1e-3 1e-2'],
   'az-repair': ['Time to repair an AZ', time(1), '7d', '1d 3d 7d 14d 30d'],
   'urgent': ['Time for an urgent repair', time(1), '1h', '1m 15m 1h 6h 1d'],
@@ -92,6 +95,7 @@ const CASES = {
   'Exercise 3': 'view=rebuild&disk=4TB&single-spare=100MB',
   'Exercise 4': 'view=fleet&repair=6h&groups=1',
   'Exercise 5': 'view=availability&scheme=rs:5,4&az=3&repair=6h&shared=0',
+  'Exercise 6': 'view=fleet&scheme=rs:3,1&repair=2d&groups=1&objects=4e6',
   'Backblaze in 2018': 'view=nines&scheme=17+3&afr=0.41&repair=156h',
 };
 
@@ -106,6 +110,7 @@ function assumptions(texts) {
   if (a.lostNodes && a.nodes < Math.max(a.lostNodes, a.scheme.n, a.firstDay?.n ?? 0)) {
     throw new RangeError(`nodes: found ${a.nodes}, expected at least as many as lost nodes and as shards.`);
   }
+  if (unreadable(a) > .01) throw new RangeError(`read-errors: found ${number(a.readErrors)} with shards of ${bytes(a.shard)}, expected that at most 1% of the shards are unreadable.`);
   if (a.cellsPerCustomer > a.cells) throw new RangeError(`cells: found ${a.cells}, expected at least ${a.cellsPerCustomer}, the cells of each customer.`);
   return a;
 }

@@ -21,7 +21,7 @@ function codesView(a, width) {
   const codes = [...new Set([...COMPARED.map(scheme.read), a.scheme])].map(code => ({code, ...claim(code, a)}));
   const rows = codes.map(({code, layout, waterfall, loss}) => {
     const left = remainingAfterAz(code, layout), of = name => `${code.label} ${name}`;
-    return [code.label, result(of('overhead'), code.overhead, value => value.toFixed(2)), result(of('reads'), code.repairReads, String),
+    return [code.label, result(of('overhead'), code.overhead, value => value.toFixed(2)), result(of('reads'), code.repairReads, number),
       result(of('independent'), waterfall[0].loss, ninesText), result(of('loss'), loss, ninesText), result(of('tolerance'), code.tolerance, String),
       left < 0 ? '<b class="bad">lost</b>' : left, result(of('time'), timeToRepair(code, a), duration)];
   });
@@ -95,6 +95,13 @@ function ninesView(a, width) {
     + (ninesOf(loss) > MAX_CREDIBLE ? `<p class="note warn">More than ${MAX_CREDIBLE} nines for ${a.scheme.label}: causes that are not counted are now more likely than those that are.</p>` : '');
 }
 
+function badShardsNote(a) {
+  const stripes = a.objects * a.stripes / groupsHolding(a.objects * a.stripes, a.groups), shards = a.scheme.k * stripes;
+  const bad = shards * strata(a.scheme, a)[0].badWithin(0);
+  return bad && a.scheme.tolerance ? `<p class="note">When a group has no redundancy left, its rebuild needs ${number(shards)} shards, or ${bytes(shards * a.shard)}. On average,
+    <b>${result('bad shards', bad, number)}</b> of them are already corrupt or cannot be read, so <b>${result('failed rebuilds', -Math.expm1(-bad), percent)}</b> of such rebuilds meet one and lose data.</p>` : '';
+}
+
 function fleetView(a, width) {
   const {fleet, loss} = claim(a.scheme, a), now = fleet(a.groups), groups = logSteps(1, Math.max(1e9, a.groups), 46), all = groups.map(fleet);
   const isPair = width > 35.4 * rem(), each = isPair ? (width - 1.4 * rem()) / 2 : width;
@@ -104,6 +111,7 @@ function fleetView(a, width) {
   return facts(fact('how often: once in', result('events', now.events, yearsBetween), 'any data is lost'),
     fact('how much: each time', result('objects per event', now.objectsPerEvent, number) + ' objects', `${percent(now.objectsPerEvent / a.objects)} of all`),
     fact('the mean loss', result('objects per year', now.objectsPerYear, number) + ' objects', 'per year'))
+    + badShardsNote(a)
     + `<div class="pair">${curve('How often: years between losses', 'accent', one => 1 / one.events)}${curve('How much: objects per loss', 'violet', one => one.objectsPerEvent)}</div>`
     + `<p class="note">A stripe has <b>${result('nines', loss, ninesText)}</b> nines, and an object of ${counted(a.stripes, 'stripe')} has
       <b>${result('object', now.perObject, ninesText)}</b>. That nothing at all is lost in a year has <b>${result('nothing lost', now.events, ninesText)}</b> nines.</p>`;

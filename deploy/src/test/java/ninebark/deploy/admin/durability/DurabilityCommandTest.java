@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -110,6 +111,33 @@ class DurabilityCommandTest {
         .doesNotContain("once in 3.1 years");
   }
 
+  /** The expected years are those between rebuilds without redundancy that meet a bad shard. */
+  @ParameterizedTest
+  @CsvSource({
+    "3+1 --corruption 1e-4, 15.6",
+    "6+2 --corruption 1e-4, 12700",
+    "3+1 --read-errors 1e-15, 49"
+  })
+  void a_rebuild_without_redundancy_loses_data_to_a_single_bad_shard(String options, double years) {
+    var claim = run("--repair 2d --objects 4e6 --groups 1 --json --scheme " + options).json();
+    // Several bad shards in one stripe are fatal at other times too.
+    assertThat(1 / claim.get("claim").get("lossEventsPerYear").asDouble())
+        .isBetween(years / 2, years * 1.01);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rs:290,10", "rs:300,100", "rs:334,666", "clay:990,10"})
+  void a_wide_code_gets_finite_figures(String scheme) {
+    var run =
+        run(
+            "--method all --explain --corruption 1e-4 --read-errors 1e-15 --az 5 --az-loss-rate 1e-4 --nodes 2000 --lost-nodes 9 --scheme "
+                + scheme);
+    assertThat(run.err()).isEmpty();
+    assertThat(run.out())
+        .containsPattern("^CLAIM .*: [\\d.]+ nines")
+        .doesNotContain("NaN", "Infinity");
+  }
+
   @Test
   void the_error_of_fixed_windows_is_a_factor_above_one_in_its_real_direction() {
     assertThat(run("--scheme 3x --explain").out()).contains("too high by a factor of 1.5:");
@@ -168,6 +196,9 @@ class DurabilityCommandTest {
           --disk sixteen                 | found 'sixteen', expected a size such as
           --batch 50%:5                  | share x multiplier must be at most 1
           --repair-spread weird          | expected constant, exponential or lognormal:SIGMA, found 'weird'
+          --read-errors 1e14             | expected a rate such as 1e-14
+          --scheme rs:1000,1             | k+m <= 1000, found k=1000, m=1
+          --scheme clay:4,1              | Clay(k,m) needs k >= 2, m >= 2
           --ack 3                        | needs 6 to 8 synced shards, found 3
           --lost-nodes 400                     | lost nodes must be 0 to 300 of the fleet, found 400
           --method guess                 | Invalid value for option '--method'
