@@ -176,16 +176,14 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
       Transcript transcript)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
-    restore.setSample(sample);
-    restore.run();
+    var manifest = restore.run(sample);
     var elapsed = Duration.ofNanos(System.nanoTime() - began);
-    var manifest = restore.manifest();
     if (manifest.time().isBefore(written)) {
       transcript.problem(
           "this store has written the restore point %s, but the provider does not return it"
               .formatted(written));
     }
-    compareIdentities(restore.settings(), target, transcript);
+    compareIdentities(restore.source().archive().settings(manifest), target, transcript);
     var comparison = new StoreComparison(live, target, sample, transcript);
     for (var here : buckets()) {
       var progress = Optional.ofNullable(manifest.progress().get(here.id().value()));

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import ninebark.lifecycle.archive.AmbiguousRestorePointException;
+import ninebark.lifecycle.archive.Manifest;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.Provider;
@@ -64,12 +65,13 @@ final class StoreRecovery implements AutoCloseable {
     }
     var copies = new TierCopies(!request.skipsTierData());
     var leftovers = new Leftovers(target.index(), request.scope(), transcript);
+    var shared = new SharedRestoreState(copies, leftovers, RestoreSample.all());
     var tiers = takeOverTiers(copies);
+    Optional<Manifest> ofBackup = Optional.empty();
     if (backup.isPresent()) {
       transcript.note("The backup at " + backup.get() + ":");
       var restore = restore(backup.get(), Optional.empty());
-      restore.run(copies, leftovers);
-      tiers.values().forEach(tier -> tier.setBackup(restore.manifest()));
+      ofBackup = Optional.of(restore.run(shared, Optional.empty()));
       if (copies.damagedCount() > 0) {
         transcript.note(
             "Found %s damaged in a tier, and used the backup instead. Replace the access key of the tier's provider."
@@ -81,12 +83,12 @@ final class StoreRecovery implements AutoCloseable {
     if (backup.isEmpty() || request.moment().isEmpty()) {
       for (var tier : tiers.entrySet()) {
         transcript.note("The tier " + tier.getKey() + ":");
-        tier.getValue().run(copies, leftovers);
+        tier.getValue().run(shared, ofBackup);
       }
     }
     leftovers.report();
     for (var id : request.restorePoints()) {
-      if (restores.stream().noneMatch(restore -> restore.hasUsed(id))) {
+      if (restores.stream().noneMatch(restore -> restore.source().hasUsed(id))) {
         transcript.problem(
             "--restore-point %s: was not used, because the option only answers a question of the command. To recover an earlier state, use --at with a new store"
                 .formatted(id));
@@ -122,8 +124,12 @@ final class StoreRecovery implements AutoCloseable {
   private StoreRestore restore(ProviderAccess from, Optional<String> tier) throws IOException {
     connections.add(providers.connect(from));
     var restore =
-        new StoreRestore(target, request.restoreOf(from, tier), connections.getLast(), transcript);
-    restore.setChoices(request.restorePoints());
+        new StoreRestore(
+            target,
+            request.restoreOf(from, tier),
+            connections.getLast(),
+            request.restorePoints(),
+            transcript);
     restores.add(restore);
     return restore;
   }

@@ -1,0 +1,222 @@
+package ninebark.lifecycle.backup;
+
+import java.util.Optional;
+import java.util.Set;
+import ninebark.lifecycle.archive.Manifest;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.RestoreHold;
+
+/**
+ * Decides what one archive may supply to a restore: identities, buckets, their settings and their
+ * versions. Pure; {@link StoreRestore} gathers the facts and carries the decision out.
+ *
+ * <p>A recovery can have several <em>sources</em>, which show the lost store at different moments:
+ * the index that was recovered from the disks, the backup, and the catalog of each remote tier. A
+ * restore only adds and never removes, so an older source would bring back what was deleted after
+ * it. The hold therefore remembers how new the earlier sources were.
+ *
+ * <p><b>A deleted user returns</b> exactly if the restore point still has the user, and {@link
+ * #identities} answers {@code ADD_MISSING} or {@code REPLACE}. That happens in two situations, and
+ * only in the restore of a whole store:
+ *
+ * <ol>
+ *   <li>The store has no {@linkplain #hasEarlierSource earlier source} with which to compare the
+ *       archive. It is a new store, or the operator restores an archive into a running store or
+ *       asks for a certain moment. All users of the restore point then return.
+ *   <li>The archive's identities are newer than those of all earlier sources, so none of these
+ *       sources knows of the deletion.
+ * </ol>
+ *
+ * @param earlier the hold as the earlier sources have left it
+ * @param recreated the archive's buckets that earlier sources have recreated here; empty unless the
+ *     request merges sources
+ * @param identityEpoch of the restore point; it rises with each change of the identities
+ */
+record RestoreDecision(
+    RestoreRequest request,
+    Store store,
+    RestoreHold.State earlier,
+    Set<BucketId> recreated,
+    BackupAge backup,
+    Search search,
+    Records records,
+    long identityEpoch) {
+
+  /** This store's own uploads to the archive, according to its index. */
+  enum Uploads {
+    NONE,
+    UNCONFIRMED,
+    CONFIRMED
+  }
+
+  /** The store that receives the archive. */
+  enum Store {
+    /**
+     * It has served clients, and takes a tier over. It may have deleted what the tier's catalog
+     * has, and no hold knows which of the two is newer.
+     */
+    LIVE,
+    /** Its index was recovered from the disks, and had written this archive. */
+    RECOVERED,
+    /** It is new, or the operator has asked for this archive whatever the store contains. */
+    OTHER;
+
+    /**
+     * @param wasResumed true if the store has been released from an earlier hold
+     */
+    static Store of(
+        RestoreRequest request, Uploads uploads, RestoreHold.State hold, boolean wasResumed) {
+      if (!request.mergesSources()) {
+        return OTHER;
+      }
+      boolean isFromDisks = hold.covers(RestoreHold.Scope.DISKS);
+      boolean hasServed = uploads == Uploads.NONE ? wasResumed : !isFromDisks;
+      if (hasServed && request.takesOver() && !request.overwrites()) {
+        return LIVE;
+      }
+      return isFromDisks && uploads == Uploads.CONFIRMED ? RECOVERED : OTHER;
+    }
+  }
+
+  /** The date of the backup that the same command has restored, compared with that of this tier. */
+  enum BackupAge {
+    /** The command has restored no backup before this archive. */
+    NONE,
+    NOT_NEWER,
+    /** An intruder may have put an earlier state of the tier back, because a tier has no locks. */
+    NEWER;
+
+    static BackupAge of(Optional<Manifest> backup, Manifest tier) {
+      return backup.map(it -> tier.finished().isBefore(it.time()) ? NEWER : NOT_NEWER).orElse(NONE);
+    }
+  }
+
+  /** The outcome of the search for the restore point. */
+  enum Search {
+    CLEAN,
+    /** It has reported a problem, so the restore point may be older than the wanted one. */
+    FELL_BACK
+  }
+
+  /** The condition of the restore point's records of settings and identities. */
+  enum Records {
+    INTACT,
+    IDENTITIES_LOST,
+    /** The settings of all buckets are lost, and with them the identities and their epoch. */
+    ALL_LOST;
+
+    static Records of(SavedSettings saved) {
+      if (!saved.isIntact()) {
+        return ALL_LOST;
+      }
+      return saved.identities().isPresent() ? INTACT : IDENTITIES_LOST;
+    }
+  }
+
+  /** The decision on the archive's accounts, users, policies and access keys. */
+  enum Identities {
+    IGNORE,
+    /** Those that the store lacks are named, and the operator decides. */
+    REPORT_MISSING,
+    /** They are lost, but their epoch is recorded, so that no older source supplies any. */
+    EXCLUDE_OLDER,
+    /** Those that the store lacks are added. */
+    ADD_MISSING,
+    /** Those that the store lacks are added, and those that differ are replaced. */
+    REPLACE
+  }
+
+  /** The decision on one of the archive's buckets. All cases but the first leave it out. */
+  enum BucketFate {
+    RESTORE,
+    /** A source with all buckets is newer than this bucket, and lacks it. */
+    DELETED_LATER,
+    /** Only dates say that the bucket was deleted, so the operator decides. */
+    NOT_IN_NEWER_BACKUP,
+    /** The live store may have deleted it, so the operator decides. */
+    NOT_IN_LIVE_STORE
+  }
+
+  /** Returns what the archive may do to the identities. The first rule that applies decides. */
+  Identities identities() {
+    if (request.scope().bucket().isPresent()) {
+      return Identities.IGNORE;
+    }
+    if (store == Store.LIVE) {
+      return Identities.REPORT_MISSING;
+    }
+    if (records == Records.ALL_LOST) {
+      return Identities.IGNORE;
+    }
+    if (backup == BackupAge.NEWER && earlier.identityEpoch() <= 0) {
+      // The backup's epoch is unknown if its settings are lost, so the dates must decide.
+      return Identities.IGNORE;
+    }
+    if (store == Store.RECOVERED && search == Search.FELL_BACK && recreated.isEmpty()) {
+      // The archive may have been set back to an earlier store, whose epochs mean nothing here.
+      return Identities.IGNORE;
+    }
+    if (hasEarlierSource() && identityEpoch <= earlier.identityEpoch()) {
+      return Identities.IGNORE;
+    }
+    if (records == Records.IDENTITIES_LOST) {
+      return Identities.EXCLUDE_OLDER;
+    }
+    return hasEarlierSource() || request.overwrites() ? Identities.REPLACE : Identities.ADD_MISSING;
+  }
+
+  /**
+   * Returns true if this store has received another source of the store that wrote the archive.
+   * Only then can their epochs and bucket ids be compared.
+   */
+  private boolean hasEarlierSource() {
+    return store == Store.RECOVERED || backup != BackupAge.NONE || !recreated.isEmpty();
+  }
+
+  /**
+   * @param id of the bucket in the archive
+   * @param isNameHere true if this store has a bucket of that name
+   */
+  BucketFate bucket(BucketId id, boolean isNameHere) {
+    if (!recreated.contains(id)) {
+      if (hasEarlierSource() && id.value() <= earlier.lastBucket()) {
+        return BucketFate.DELETED_LATER;
+      }
+      if (backup == BackupAge.NEWER) {
+        return BucketFate.NOT_IN_NEWER_BACKUP;
+      }
+    }
+    return store == Store.LIVE && !isNameHere ? BucketFate.NOT_IN_LIVE_STORE : BucketFate.RESTORE;
+  }
+
+  /**
+   * Returns true if the archive may supply a bucket's settings, provided that the bucket has no
+   * {@linkplain SourceOrder#hasSettingsOf newer ones}.
+   *
+   * @param lacksSettings true if no source has supplied any yet. If a newer backup has lost them,
+   *     the tier may have a revoked policy
+   */
+  boolean suppliesSettings(boolean lacksSettings) {
+    return records != Records.ALL_LOST && !(backup == BackupAge.NEWER && lacksSettings);
+  }
+
+  /** Returns true if the archive may add the versions that a bucket lacks. */
+  boolean suppliesVersions(SourceOrder order) {
+    return !order.isObsolete() || request.overwrites();
+  }
+
+  /**
+   * Returns true if a version in this archive belongs in the bucket, and so is none of the {@link
+   * Leftovers}. A tier may still have what was deleted before the restore point of the backup.
+   *
+   * @param hasOtherSource true if another archive of this command vouches for the bucket
+   */
+  boolean vouchesFor(BucketId id, SourceOrder order, boolean hasOtherSource) {
+    if (backup == BackupAge.NONE) {
+      return true;
+    }
+    return hasOtherSource
+        ? !order.isObsolete() && !order.isOfUnknownAge()
+        : backup == BackupAge.NOT_NEWER && id.value() > earlier.lastBucket();
+  }
+}
