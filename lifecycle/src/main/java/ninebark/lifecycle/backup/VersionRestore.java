@@ -294,70 +294,112 @@ final class VersionRestore {
             storageClass(info),
             identity(bucket, VersionState.of(info), twin.map(ObjectInfo::version)),
             remote);
-    VersionImport.Bytes bytes = member -> archive.read(member.range());
-    var repair = new DataRepair(version, bytes);
     EncryptionHeaders.kmsKey(info.headers()).ifPresent(kmsKeys()::add);
-    var winner =
-        same.isEmpty() && twin.isEmpty() && here.isPresent()
-            ? order.winner(here.get().lastModified(), info.lastModified())
-            : SourceOrder.Winner.ARCHIVE;
-    var replaced = twin.map(ObjectInfo::version).or(() -> here.map(VersionState::id));
     if (same.isPresent()) {
-      if (overwrites) {
-        repair.findUnreadable();
-      }
-      repair.offer(saved.members());
-      for (int part = 0; part < info.partCount(); part++) {
-        repair.offer(catalog.nextPart(info).members());
-      }
-      // A newer tier has only its own class, so it has not corrected what a failed attempt left.
-      boolean mayBeOutdated =
-          Leftovers.isMarked(bucket) && (!archive.isTier() || order.lacksCompleteSource());
-      if (!order.isOlder() || mayBeOutdated) {
-        version.update(same.get(), overwrites || order.isNewer());
-        version.annotate(catalog, bytes, overwrites || order.isNewer(), repair);
-      }
-      boolean isRepaired = repair.finish();
-      if (mayBeOutdated) {
-        version.requireNoFurtherAnnotation();
-      }
-      if (isRepaired) {
-        restoredCount++;
-      } else {
-        presentCount++;
-      }
-    } else if (twin.filter(found -> !found.lock().equals(ObjectLock.NONE)).isPresent()) {
-      // A locked version cannot be replaced, so it keeps the id that the recovery gave it.
-      version.update(twin.get(), overwrites || order.isNewer());
-      presentCount++;
-    } else if (winner == SourceOrder.Winner.BUCKET) {
-      supersededCount++;
-    } else if (winner == SourceOrder.Winner.UNKNOWN && !overwrites) {
-      throw new VersionImport.RefusedException("another object has its name; see --overwrite");
-    } else if (replaced.isEmpty() && saved.members().size() == 1 && info.annotationCount() == 0) {
-      var member = saved.members().getFirst();
-      Optional<List<Extent>> inTier =
-          member.stripe().isPresent() ? remote.find(saved.members()) : Optional.empty();
-      var stored = inTier.isPresent() ? new byte[0] : bytes.of(member);
-      batch.add(new Fetched(version.with(_ -> inTier), saved.members(), stored));
-      batchBytes += stored.length;
-      if (batch.size() == BATCH_COUNT || batchBytes >= BATCH_BYTES) {
-        commitBatch();
-      }
+      refresh(version, saved, same.get(), order);
+    } else if (twin.isPresent()) {
+      replaceTwin(version, saved, twin.get(), order);
+    } else if (here.isPresent()) {
+      resolveConflict(version, saved, here.get(), order);
+    } else if (saved.members().size() == 1 && info.annotationCount() == 0) {
+      addToBatch(version, saved, remote);
     } else {
-      commitBatch();
-      boolean hasParts = saved.members().isEmpty();
-      Command<?> commit =
-          hasParts ? version.prepareParts(catalog, bytes) : version.prepare(saved.members(), bytes);
-      if (replaced.isPresent()) {
-        version.remove(replaced.get());
-      }
-      Class<? extends Reply> accepted =
-          hasParts ? Reply.CompleteUpload.Completed.class : Reply.PutObject.Stored.class;
-      var _ = version.submit(commit, accepted);
-      version.annotate(catalog, bytes, overwrites, repair);
-      restoredCount++;
+      write(version, saved, Optional.empty());
     }
+  }
+
+  /** Updates the metadata of a version that is here already, and repairs its data on request. */
+  private void refresh(
+      VersionImport version, Item.Version saved, ObjectInfo here, SourceOrder order)
+      throws IOException, InterruptedException {
+    var info = saved.info();
+    var repair = new DataRepair(version, this::read);
+    if (overwrites) {
+      repair.findUnreadable();
+    }
+    repair.offer(saved.members());
+    for (int part = 0; part < info.partCount(); part++) {
+      repair.offer(catalog.nextPart(info).members());
+    }
+    // A newer tier has only its own class, so it has not corrected what a failed attempt left.
+    boolean mayBeOutdated =
+        Leftovers.isMarked(version.bucket()) && (!archive.isTier() || order.lacksCompleteSource());
+    if (!order.isOlder() || mayBeOutdated) {
+      version.update(here, overwrites || order.isNewer());
+      version.annotate(catalog, this::read, overwrites || order.isNewer(), repair);
+    }
+    boolean isRepaired = repair.finish();
+    if (mayBeOutdated) {
+      version.requireNoFurtherAnnotation();
+    }
+    if (isRepaired) {
+      restoredCount++;
+    } else {
+      presentCount++;
+    }
+  }
+
+  /** Replaces the same write, which the recovery of the index has replayed under another id. */
+  private void replaceTwin(
+      VersionImport version, Item.Version saved, ObjectInfo twin, SourceOrder order)
+      throws IOException, InterruptedException {
+    if (twin.lock().equals(ObjectLock.NONE)) {
+      write(version, saved, Optional.of(twin.version()));
+    } else {
+      // A locked version cannot be replaced, so it keeps the id that the recovery gave it.
+      version.update(twin, overwrites || order.isNewer());
+      presentCount++;
+    }
+  }
+
+  /** Chooses between the saved version and a different version with the same key and id. */
+  private void resolveConflict(
+      VersionImport version, Item.Version saved, VersionState here, SourceOrder order)
+      throws IOException, InterruptedException {
+    var winner = order.winner(here.lastModified(), saved.info().lastModified());
+    if (winner == SourceOrder.Winner.BUCKET) {
+      supersededCount++;
+    } else if (winner == SourceOrder.Winner.ARCHIVE || overwrites) {
+      write(version, saved, Optional.of(here.id()));
+    } else {
+      throw new VersionImport.RefusedException("another object has its name; see --overwrite");
+    }
+  }
+
+  private void addToBatch(
+      VersionImport version, Item.Version saved, VersionImport.RemoteData remote)
+      throws IOException, InterruptedException {
+    var member = saved.members().getFirst();
+    Optional<List<Extent>> inTier =
+        member.stripe().isPresent() ? remote.find(saved.members()) : Optional.empty();
+    var stored = inTier.isPresent() ? new byte[0] : read(member);
+    batch.add(new Fetched(version.with(_ -> inTier), saved.members(), stored));
+    batchBytes += stored.length;
+    if (batch.size() == BATCH_COUNT || batchBytes >= BATCH_BYTES) {
+      commitBatch();
+    }
+  }
+
+  private void write(VersionImport version, Item.Version saved, Optional<VersionId> replaced)
+      throws IOException, InterruptedException {
+    commitBatch();
+    boolean hasParts = saved.members().isEmpty();
+    Command<?> commit =
+        hasParts
+            ? version.prepareParts(catalog, this::read)
+            : version.prepare(saved.members(), this::read);
+    if (replaced.isPresent()) {
+      version.remove(replaced.get());
+    }
+    Class<? extends Reply> accepted =
+        hasParts ? Reply.CompleteUpload.Completed.class : Reply.PutObject.Stored.class;
+    var _ = version.submit(commit, accepted);
+    version.annotate(catalog, this::read, overwrites, new DataRepair(version, this::read));
+    restoredCount++;
+  }
+
+  private byte[] read(Member member) throws IOException {
+    return archive.read(member.range());
   }
 
   /** Returns the data of a version that stays in a remote tier. */
