@@ -5,14 +5,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
+import ninebark.lifecycle.backup.ObjectTable.ObjectId;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.provider.Provider;
@@ -30,8 +33,7 @@ import ninebark.storagenode.units.Amounts;
  * is, because the others may have been planted, which the check reports anyway.
  *
  * <p>Each version costs a request, so a large backup is verified completely only before each
- * extension, and in part on the other days. All tables are {@link PackSizes}, which keep only their
- * first entries in the heap.
+ * extension, and in part on the other days. All tables keep only their first entries in the heap.
  *
  * <p>Threads: one.
  */
@@ -42,11 +44,36 @@ final class LockVerification implements AutoCloseable {
   /** After so many failures, no further locks are read, so that their extension is not delayed. */
   private static final int MAX_FAILURES = 100;
 
-  /** The states of a version. A name has the highest state of its versions. */
-  private static final long UNLOCKED = 0;
+  private static final BinaryOperator<Instant> LATER =
+      BinaryOperator.maxBy(Comparator.naturalOrder());
 
-  private static final long UNKNOWN = 1;
-  private static final long LOCKED = 2;
+  /** The lock of one version, from the worst to the best. */
+  private enum LockState {
+    UNLOCKED,
+    UNKNOWN,
+    LOCKED
+  }
+
+  /**
+   * The locks of all versions of one name.
+   *
+   * @param needsLock true if any of the versions is unlocked
+   */
+  private record Finding(LockState best, boolean needsLock) {
+    private static final List<LockState> STATES = List.of(LockState.values());
+
+    Finding with(Finding other) {
+      return new Finding(Collections.max(List.of(best, other.best)), needsLock || other.needsLock);
+    }
+
+    long encode() {
+      return 2L * STATES.indexOf(best) + (needsLock ? 1 : 0);
+    }
+
+    static Finding decode(long code) {
+      return new Finding(STATES.get((int) (code / 2)), code % 2 == 1);
+    }
+  }
 
   private final Archive archive;
   private final BackupState state;
@@ -54,11 +81,8 @@ final class LockVerification implements AutoCloseable {
   private final BackupState.Locks extension;
   private final Instant now;
 
-  /**
-   * The earliest end of the locks of each {@linkplain #idOf manifest} and its new packs, in epoch
-   * seconds.
-   */
-  private final PackSizes expected = new PackSizes();
+  /** The earliest end of the locks of each manifest and its new packs. */
+  private final ObjectTable<Instant> expected = ObjectTable.ofTimes();
 
   private Optional<Manifest> oldest = Optional.empty();
   private Duration shortestKeep;
@@ -94,14 +118,9 @@ final class LockVerification implements AutoCloseable {
     boolean hasClock = manifest.lineage().isPresent();
     if (end.isAfter(now) && (hasClock || !manifest.time().isAfter(now))) {
       var lockEnd = hasClock ? end.plus(BackupPlan.LOCK_MARGIN).minus(TOLERANCE) : end;
-      expected.put(idOf(manifest.time()), lockEnd.getEpochSecond());
+      expected.put(ObjectId.ofManifest(manifest.time()), lockEnd);
       oldest = Optional.of(manifest);
     }
-  }
-
-  /** Returns the key of a manifest in a table that was made for packs. */
-  private static StripeId idOf(Instant manifest) {
-    return new StripeId(manifest.toEpochMilli(), 0);
   }
 
   /**
@@ -110,13 +129,13 @@ final class LockVerification implements AutoCloseable {
    */
   void verifyNewest(StoredManifest head) throws IOException {
     expect(head.manifest());
-    var end = expected.find(idOf(head.time()));
+    var end = expected.find(ObjectId.ofManifest(head.time()));
     if (end.isEmpty() || state.isUnprotected(plan)) {
       return;
     }
     try (var survey = new Survey(Optional.of(head.time().minusMillis(1)))) {
       var name = archive.manifests().namesOf(head).getFirst();
-      if (survey.stateOf(name, Optional.empty(), end.getAsLong()) == UNLOCKED) {
+      if (survey.stateOf(name, Optional.empty(), end.get()) == LockState.UNLOCKED) {
         // The current version may have been planted.
         survey.run();
       }
@@ -149,9 +168,9 @@ final class LockVerification implements AutoCloseable {
     try (var survey = new Survey(Optional.empty())) {
       addPacks(head, needed, survey.packEnds);
       int dayCount = (int) Math.ceilDiv(survey.packEnds.count() + 2L * expected.count(), maxCount);
-      keepToday(survey.packEnds, dayCount, isSuspected);
-      keepToday(expected, dayCount, idOf(head.time())::equals);
-      expected.merge(idOf(head.time()), now.getEpochSecond(), Math::max);
+      keepToday(survey.packEnds, dayCount, key -> isSuspected.test(key.asPack()));
+      keepToday(expected, dayCount, ObjectId.ofManifest(head.time())::equals);
+      expected.merge(ObjectId.ofManifest(head.time()), now, LATER);
       survey.run();
       survey.report(wasMarked, transcript);
     } catch (IOException failure) {
@@ -163,26 +182,31 @@ final class LockVerification implements AutoCloseable {
   }
 
   /** Spreads the entries of a table evenly over so many days, and removes those of other days. */
-  private void keepToday(PackSizes table, int dayCount, Predicate<StripeId> isKept) {
+  private void keepToday(ObjectTable<Instant> table, int dayCount, Predicate<ObjectId> isKept) {
     long today = ChronoUnit.DAYS.between(Instant.EPOCH, now);
-    for (var id : table) {
-      if (dayCount > 1
-          && !isKept.test(id)
-          && new SplittableRandom(id.createdMillis() ^ id.serial()).nextInt(dayCount)
-              != Math.floorMod(today, dayCount)) {
-        table.remove(id);
-      }
+    if (dayCount > 1) {
+      table
+          .keys()
+          .filter(isKept.negate())
+          .filter(
+              key ->
+                  new SplittableRandom(key.millis() ^ key.number()).nextInt(dayCount)
+                      != Math.floorMod(today, dayCount))
+          .forEach(table::remove);
     }
   }
 
-  /** Adds each pack that must be locked, with the earliest end of its lock in epoch seconds. */
-  private void addPacks(Manifest head, PackSizes needed, PackSizes ends) throws IOException {
+  /** Adds each pack that must be locked, with the earliest end of its lock. */
+  private void addPacks(Manifest head, PackSizes needed, ObjectTable<Instant> ends)
+      throws IOException {
     for (var pack : needed) {
-      expected.find(idOf(pack.created())).ifPresent(end -> ends.put(pack, end));
+      expected
+          .find(ObjectId.ofManifest(pack.created()))
+          .ifPresent(end -> ends.put(ObjectId.ofPack(pack), end));
     }
     if (oldest.filter(manifest -> !manifest.equals(head)).isPresent()) {
       try (var inherited = archive.packsOf(oldest.get())) {
-        inherited.forEach(pack -> ends.merge(pack, now.getEpochSecond(), Math::max));
+        inherited.forEach(pack -> ends.merge(ObjectId.ofPack(pack), now, LATER));
       }
     }
     // A 'backup start' since the extension may have taken over a chain with other packs.
@@ -196,7 +220,7 @@ final class LockVerification implements AutoCloseable {
     try (var current = archive.packsOf(head)) {
       for (var pack : current) {
         var end = pack.created().isAfter(extension.head()) ? now : extended;
-        ends.merge(pack, end.getEpochSecond(), Math::max);
+        ends.merge(ObjectId.ofPack(pack), end, LATER);
       }
     }
   }
@@ -206,19 +230,17 @@ final class LockVerification implements AutoCloseable {
     expected.close();
   }
 
-  /** Receives a version, with an id for its name and the expected end of its lock. */
+  /** Receives a version, with the key of its name and the expected end of its lock. */
   private interface VersionVisitor {
-    void visit(StripeId id, Provider.Listed object, long endSeconds) throws IOException;
+    void visit(ObjectId key, Provider.Listed object, Instant end) throws IOException;
   }
 
   /** The parallel requests of one verification, and their results, which its monitor guards. */
   private final class Survey implements AutoCloseable {
     private final Optional<Instant> after;
-    private final PackSizes packEnds = new PackSizes();
-    private final PackSizes states = new PackSizes();
-
-    /** The names of which at least one version needs a lock. */
-    private final PackSizes toLock = new PackSizes();
+    private final ObjectTable<Instant> packEnds = ObjectTable.ofTimes();
+    private final ObjectTable<Finding> findings =
+        new ObjectTable<>(Finding::encode, Finding::decode);
 
     private Optional<IOException> readFailure = Optional.empty();
     private Optional<IOException> lockFailure = Optional.empty();
@@ -238,14 +260,14 @@ final class LockVerification implements AutoCloseable {
       try (var requests = new ParallelRequests(ParallelRequests.SMALL)) {
         unlistedCount =
             forEachVersion(
-                (id, object, end) ->
-                    requests.start(() -> add(id, stateOf(object.name(), object.version(), end))));
+                (key, object, end) ->
+                    requests.start(() -> add(key, stateOf(object.name(), object.version(), end))));
         requests.await();
         // The mark comes first, because the new locks remove the evidence.
-        if (countOf(UNLOCKED) > 0) {
+        if (countOf(LockState.UNLOCKED) > 0) {
           state.setUnprotected(plan, true);
         }
-        if (toLock.count() > 0) {
+        if (findings.count(Finding::needsLock) > 0) {
           lockAgain(requests);
         }
       }
@@ -253,34 +275,38 @@ final class LockVerification implements AutoCloseable {
 
     /** Visits the versions to verify, and returns the number of objects that are not listed. */
     private long forEachVersion(VersionVisitor visitor) throws IOException {
-      try (var pendingManifests = new PackSizes();
+      try (var pendingManifests = ObjectTable.ofTimes();
           var pendingPacks = new PackSizes()) {
-        expected.forEach(manifest -> pendingManifests.put(manifest, 0));
-        packEnds.forEach(pack -> pendingPacks.put(pack, 0));
+        expected.keys().forEach(key -> pendingManifests.put(key, expected.find(key).orElseThrow()));
+        packEnds.keys().forEach(key -> pendingPacks.put(key.asPack(), 0));
         archive
             .manifests()
             .forEach(
                 after,
                 (time, object) -> {
-                  var end = expected.find(idOf(time));
+                  var end = expected.find(ObjectId.ofManifest(time));
                   if (end.isPresent() && archive.manifests().isAuthentic(time, object.name())) {
-                    pendingManifests.remove(idOf(time));
+                    pendingManifests.remove(ObjectId.ofManifest(time));
                     // Each copy of a manifest has a lock of its own.
-                    var copy = new StripeId(time.toEpochMilli(), object.name().hashCode());
-                    visitor.visit(copy, object, end.getAsLong());
+                    var copy = ObjectId.ofManifestCopy(time, object.name());
+                    visitor.visit(copy, object, end.get());
                   }
                 });
         archive.forEachPending(
             pendingPacks,
-            (pack, object) -> visitor.visit(pack, object, packEnds.find(pack).orElseThrow()));
+            (pack, object) ->
+                visitor.visit(
+                    ObjectId.ofPack(pack),
+                    object,
+                    packEnds.find(ObjectId.ofPack(pack)).orElseThrow()));
         return (long) pendingManifests.count() + pendingPacks.count();
       }
     }
 
-    long stateOf(String name, Optional<String> version, long endSeconds) throws IOException {
+    LockState stateOf(String name, Optional<String> version, Instant end) throws IOException {
       synchronized (this) {
         if (failureCount >= MAX_FAILURES) {
-          return UNKNOWN;
+          return LockState.UNKNOWN;
         }
       }
       try {
@@ -288,10 +314,10 @@ final class LockVerification implements AutoCloseable {
         synchronized (this) {
           hasAnswer = true;
         }
-        // A provider keeps only whole seconds.
-        return until.filter(found -> found.getEpochSecond() >= endSeconds).isPresent()
-            ? LOCKED
-            : UNLOCKED;
+
+        return until.filter(found -> !found.isBefore(end)).isPresent()
+            ? LockState.LOCKED
+            : LockState.UNLOCKED;
       } catch (IOException failure) {
         if (Thread.currentThread().isInterrupted()) {
           throw failure;
@@ -300,28 +326,26 @@ final class LockVerification implements AutoCloseable {
           failureCount++;
           readFailure = readFailure.or(() -> Optional.of(failure));
         }
-        return UNKNOWN;
+        return LockState.UNKNOWN;
       }
     }
 
-    private synchronized void add(StripeId id, long found) {
-      states.merge(id, found, Math::max);
-      if (found == UNLOCKED) {
-        toLock.put(id, 0);
-      }
+    private synchronized void add(ObjectId key, LockState found) {
+      findings.merge(key, new Finding(found, found == LockState.UNLOCKED), Finding::with);
     }
 
-    private long countOf(long wanted) {
-      return states.stream().filter(id -> states.find(id).orElseThrow() == wanted).count();
+    private long countOf(LockState wanted) {
+      return findings.count(finding -> finding.best == wanted);
     }
 
     /** Locks all versions of a name, for the same reason as a {@link LockExtension}. */
     private void lockAgain(ParallelRequests requests) throws IOException {
       long _ =
           forEachVersion(
-              (id, object, _) -> {
-                if (toLock.contains(id)) {
-                  if (firstUnlocked.isEmpty() && states.find(id).orElseThrow() == UNLOCKED) {
+              (key, object, _) -> {
+                var finding = findings.find(key).filter(Finding::needsLock);
+                if (finding.isPresent()) {
+                  if (firstUnlocked.isEmpty() && finding.get().best == LockState.UNLOCKED) {
                     firstUnlocked = Optional.of(object.name());
                   }
                   requests.start(() -> lock(object));
@@ -347,7 +371,7 @@ final class LockVerification implements AutoCloseable {
      * @param wasMarked true if the status already warns, so that missing locks are no new problem
      */
     void report(boolean wasMarked, Transcript transcript) throws IOException {
-      long unlockedCount = countOf(UNLOCKED);
+      long unlockedCount = countOf(LockState.UNLOCKED);
       if (unlockedCount > 0) {
         var finding =
             "%s had no lock, or a lock that ends too early%s. The store locks such objects again."
@@ -366,7 +390,7 @@ final class LockVerification implements AutoCloseable {
       boolean lacksRight =
           !hasAnswer && readFailure.filter(ReadRefusedException.class::isInstance).isPresent();
       state.setLocksUnreadable(plan, lacksRight);
-      long unknownCount = countOf(UNKNOWN);
+      long unknownCount = countOf(LockState.UNKNOWN);
       if (unknownCount > 0) {
         transcript.problem(
             "the locks of %s could not be verified%s: %s"
@@ -385,9 +409,8 @@ final class LockVerification implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-      try (packEnds;
-          states) {
-        toLock.close();
+      try (packEnds) {
+        findings.close();
       }
     }
   }
