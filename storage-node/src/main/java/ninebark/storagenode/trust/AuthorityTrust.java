@@ -5,8 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import ninebark.storagenode.failure.Failures;
@@ -58,6 +66,25 @@ public final class AuthorityTrust {
       store.setCertificateEntry("authority-" + i, authorities.get(i));
     }
     return in(store);
+  }
+
+  /** Returns a trust manager with the same authorities that checks chains as at a given time. */
+  static X509ExtendedTrustManager at(Instant time, X509ExtendedTrustManager authorities)
+      throws CertificateException {
+    try {
+      var anchors =
+          Stream.of(authorities.getAcceptedIssuers())
+              .map(issuer -> new TrustAnchor(issuer, null))
+              .collect(Collectors.toSet());
+      var parameters = new PKIXBuilderParameters(anchors, null);
+      parameters.setRevocationEnabled(false);
+      parameters.setDate(Date.from(time));
+      var factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(new CertPathTrustManagerParameters(parameters));
+      return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+    } catch (GeneralSecurityException unusable) {
+      throw new CertificateException(unusable);
+    }
   }
 
   /** Returns a trust manager that accepts the authorities of this Java. */

@@ -13,6 +13,7 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -34,7 +35,7 @@ public final class Credentials {
   private final Path authorityFile;
   private final Path certificateFile;
   private final Path keyFile;
-  private final Predicate<String> isAccepted;
+  private final Optional<Predicate<String>> members;
   private final ReloadedFiles<Material> material;
 
   /**
@@ -46,12 +47,22 @@ public final class Credentials {
       List<X509Certificate> chain,
       PrivateKey key,
       CertificateName name,
-      Predicate<String> isAccepted) {}
+      Optional<Predicate<String>> members) {
+    /**
+     * Members sign their own certificates, so the dates in them prove nothing, and only the list of
+     * members counts. To check the dates would cut off a machine with a wrong clock.
+     */
+    X509ExtendedTrustManager trustFor(X509Certificate certificate) throws CertificateException {
+      return members.isPresent()
+          ? AuthorityTrust.at(certificate.getNotBefore().toInstant(), authorities)
+          : authorities;
+    }
+  }
 
   private Credentials(
-      Path authorityFile, Path certificateFile, Path keyFile, Predicate<String> isAccepted)
+      Path authorityFile, Path certificateFile, Path keyFile, Optional<Predicate<String>> members)
       throws IOException {
-    this.isAccepted = isAccepted;
+    this.members = members;
     this.authorityFile = authorityFile;
     this.certificateFile = certificateFile;
     this.keyFile = keyFile;
@@ -63,15 +74,15 @@ public final class Credentials {
    * @throws IOException if the files do not match
    */
   public static Credentials open(Path authority, Path certificate, Path key) throws IOException {
-    return open(authority, certificate, key, _ -> true);
+    return new Credentials(authority, certificate, key, Optional.empty());
   }
 
   /**
-   * @param isAccepted a further condition on each peer, by the fingerprint of its key
+   * @param isMember a further condition on each peer, by the fingerprint of its key
    */
-  static Credentials open(Path authority, Path certificate, Path key, Predicate<String> isAccepted)
+  static Credentials open(Path authority, Path certificate, Path key, Predicate<String> isMember)
       throws IOException {
-    return new Credentials(authority, certificate, key, isAccepted);
+    return new Credentials(authority, certificate, key, Optional.of(isMember));
   }
 
   public X509Certificate certificate() {
@@ -114,7 +125,7 @@ public final class Credentials {
   public BooleanSupplier acceptance(SSLSession session) {
     try {
       var key = MemberKeys.fingerprint((X509Certificate) session.getPeerCertificates()[0]);
-      return () -> isAccepted.test(key);
+      return () -> members.isEmpty() || members.get().test(key);
     } catch (SSLPeerUnverifiedException _) {
       return () -> false;
     }
@@ -198,9 +209,11 @@ public final class Credentials {
                   .formatted(certificateFile, name.cluster(), authorityFile, cluster));
         }
       }
-      var issued = AuthorityTrust.of(authorities);
-      issued.checkClientTrusted(chain.toArray(X509Certificate[]::new), "EC");
-      return new Material(issued, chain, key, name, isAccepted);
+      var found = new Material(AuthorityTrust.of(authorities), chain, key, name, members);
+      found
+          .trustFor(chain.getFirst())
+          .checkClientTrusted(chain.toArray(X509Certificate[]::new), "EC");
+      return found;
     } catch (GeneralSecurityException refused) {
       throw new IOException(
           certificateFile + ": cannot be used: " + Failures.describe(refused), refused);
@@ -212,24 +225,21 @@ public final class Credentials {
    * role. The host does not matter, because nodes may move.
    */
   private static final class ClusterTrust extends PeerTrust {
-    private final X509ExtendedTrustManager chains;
-    private final UUID cluster;
-    private final Predicate<String> isAccepted;
+    private final Material material;
     private final PeerCheck check;
 
     ClusterTrust(Material material, PeerCheck check) {
-      chains = material.authorities;
-      cluster = material.name.cluster();
-      isAccepted = material.isAccepted;
+      this.material = material;
       this.check = check;
     }
 
     private void checkName(X509Certificate[] chain) throws CertificateException {
       var name = CertificateName.of(chain[0]);
-      if (!name.cluster().equals(cluster)) {
+      if (!name.cluster().equals(material.name.cluster())) {
         throw new CertificateException(name + " belongs to cluster " + name.cluster());
       }
-      if (!isAccepted.test(MemberKeys.fingerprint(chain[0]))) {
+      var members = material.members;
+      if (members.isPresent() && !members.get().test(MemberKeys.fingerprint(chain[0]))) {
         throw new CertificateException(name.node() + " is not on the list of members");
       }
       check.check(name);
@@ -238,20 +248,20 @@ public final class Credentials {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      chains.checkClientTrusted(chain, type);
+      material.trustFor(chain[0]).checkClientTrusted(chain, type);
       checkName(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      chains.checkServerTrusted(chain, type);
+      material.trustFor(chain[0]).checkServerTrusted(chain, type);
       checkName(chain);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-      return chains.getAcceptedIssuers();
+      return material.authorities.getAcceptedIssuers();
     }
   }
 }

@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -439,6 +440,23 @@ class JoiningTest {
     keys.renewIfDue(files, credentials, Instant.now().minus(Duration.ofHours(2)));
 
     assertThat(Files.readString(certificateFile)).isNotEqualTo(before);
+  }
+
+  @Test
+  void members_accept_each_other_whatever_their_clocks_show() throws Exception {
+    var keys = strangerKeys();
+    var trust =
+        keys.credentials(folder.resolve("right"), "first", Instant.now(), _ -> true)
+            .trust(Set.of(ProcessRole.INDEX), ProcessRole.INDEX);
+    for (var clock : List.of(Instant.EPOCH, Instant.now().plus(Duration.ofDays(20 * 365)))) {
+      var wrong =
+          keys.credentials(
+              folder.resolve("at-" + clock.getEpochSecond()), "second", clock, _ -> true);
+      trust.checkClientTrusted(new X509Certificate[] {wrong.certificate()}, "EC");
+      trust.checkServerTrusted(new X509Certificate[] {wrong.certificate()}, "UNKNOWN");
+    }
+    assertThatThrownBy(() -> trust.checkClientTrusted(chain(strangerKeys(), "first"), "EC"))
+        .isInstanceOf(CertificateException.class);
   }
 
   @Test
