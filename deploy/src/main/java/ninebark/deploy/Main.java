@@ -9,6 +9,7 @@ import ninebark.deploy.admin.audit.AuditCommand;
 import ninebark.deploy.admin.backup.ArchiveCommand;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.cert.CertCommand;
+import ninebark.deploy.admin.clock.ClockCommand;
 import ninebark.deploy.admin.cluster.ClusterCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
 import ninebark.deploy.admin.disk.DiskCommand;
@@ -103,6 +104,7 @@ public final class Main implements Runnable {
           CertCommand.class,
           ClusterCommand.class,
           IndexCommand.class,
+          ClockCommand.class,
           UpgradeCommand.class,
           CommandLine.HelpCommand.class);
 

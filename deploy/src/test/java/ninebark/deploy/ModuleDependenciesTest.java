@@ -109,7 +109,7 @@ class ModuleDependenciesTest {
               "folder",
               "mirror snapshot",
               "raft",
-              "lease pack partition quota recovery"),
+              "lease pack partition quota recovery time"),
           "lifecycle",
           List.of("", "access rules", "pack", "garbage", "archive", "backup", "tier"),
           "deploy",

@@ -32,6 +32,7 @@ import ninebark.deploy.RestoreModel.Outcome;
 import ninebark.deploy.RestoreModel.State;
 import ninebark.deploy.admin.backup.ArchiveCommand;
 import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.clock.ClockCommand;
 import ninebark.deploy.admin.tier.TierCommand;
 import ninebark.deploy.admin.user.UserCommand;
 import ninebark.deploy.setup.credentials.RootKey;
@@ -170,33 +171,12 @@ final class RestoreHistory implements AutoCloseable {
     return Instant.now().plus(skipped);
   }
 
-  /**
-   * Returns the time on the servers' clock. The module {@code gateway} gets the time of this
-   * machine, because it compares that with the signatures of this test's requests. It dates
-   * nothing: the index does that.
-   */
-  private Instant serverTime() {
-    boolean isGateway =
-        StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .map(StackWalker.StackFrame::getClassName)
-                        .filter(
-                            name ->
-                                name.startsWith("ninebark.") && !name.equals(getClass().getName()))
-                        .findFirst())
-            .filter(name -> name.startsWith("ninebark.gateway."))
-            .isPresent();
-    return isGateway ? Instant.now() : trueTime().plus(clockError);
-  }
-
   private ModelledStore start(String name, Map<String, String> environment) throws Exception {
     var started =
         new ModelledStore(
             Files.createDirectories(folder.resolve(name)).resolve("data"),
             environment,
-            this::serverTime);
+            new ServerClock(() -> skipped.plus(clockError)));
     running.add(started);
     return started;
   }
@@ -500,12 +480,19 @@ final class RestoreHistory implements AutoCloseable {
   private void setClockError(Duration error) {
     log.add("the clock is wrong by " + error);
     clockError = error;
+    confirmDate();
+  }
+
+  /** The operator confirms even a wrong date, so that it reaches the versions and the backup. */
+  private void confirmDate() {
+    store.succeed(new ClockCommand(), "confirm", "--yes");
   }
 
   private void passDays() {
     int days = random.nextInt(1, 5);
     log.add(days + " days of the rules pass");
     skipped = skipped.plus(ModelledStore.DAY.multipliedBy(days));
+    confirmDate();
     if (has(Feature.RULES) || has(Feature.TIER)) {
       Pace.pause(IDLE_TIME);
     }
@@ -516,6 +503,7 @@ final class RestoreHistory implements AutoCloseable {
     for (int count = 0; count < 3; count++) {
       log.add("five days pass");
       skipped = skipped.plusDays(5);
+      confirmDate();
       backUp();
       check();
       attacks.deleteUnlocked();

@@ -37,6 +37,7 @@ final class TestMachines implements AutoCloseable {
   private final Callable<Integer> firstPorts;
   private final Map<String, Store> running = new ConcurrentHashMap<>();
   private final Map<String, String> settings = new ConcurrentHashMap<>();
+  private final Map<String, InstantSource> clocks = new ConcurrentHashMap<>();
   private final CountDownLatch restart = new CountDownLatch(1);
 
   /**
@@ -50,6 +51,11 @@ final class TestMachines implements AutoCloseable {
   /** Sets the further configuration with which a machine starts. */
   void configure(String name, String yaml) {
     settings.put(name, yaml);
+  }
+
+  /** Sets the wall clock with which a machine starts. */
+  void setClock(String name, InstantSource clock) {
+    clocks.put(name, clock);
   }
 
   /** Lets the machine "b" join the single server "a". */
@@ -114,7 +120,7 @@ final class TestMachines implements AutoCloseable {
             TestStore.configure(folder.resolve(name), yaml),
             new Store.Growing(JoinOptions.read(options), restart::countDown),
             name.equals("a") ? TestStore.KEYS : Map.of(),
-            InstantSource.system(),
+            clocks.getOrDefault(name, InstantSource.system()),
             TestStore::fail));
   }
 

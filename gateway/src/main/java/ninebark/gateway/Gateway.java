@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +60,7 @@ import ninebark.gateway.services.kms.KmsApi;
 import ninebark.gateway.services.kms.KmsKeys;
 import ninebark.gateway.services.minio.MinioApi;
 import ninebark.metadata.Index;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.snapshot.IdentityCopies;
@@ -181,13 +181,15 @@ public final class Gateway implements Worker.Owner {
       DayLength lifecycleDay,
       ReadListener reads,
       RandomGenerator random,
-      InstantSource clock,
+      StoreClock storeClock,
       ClientTraffic traffic,
       Tracer tracer,
       AuditLog audit,
       MeterRegistry registry)
       throws IOException {
 
+    // Clients on this machine sign with its clock, also if that clock is wrong.
+    var clock = storeClock.machine();
     LongSupplier contentIds = () -> random.nextLong() & Long.MAX_VALUE;
     var copies =
         new IdentityCopies(
@@ -197,8 +199,8 @@ public final class Gateway implements Worker.Owner {
                 StorageClasses.STANDARD,
                 () -> classes.kind(StorageClasses.STANDARD),
                 contentIds),
-            clock);
-    var identities = Identities.open(accounts, index, secrets, copies::store, clock);
+            storeClock);
+    var identities = Identities.open(accounts, index, secrets, copies::store, storeClock);
     var kmsKeys = new KmsKeys(identities, secrets, config.limits().region());
     var documents =
         new BucketDocuments(
@@ -313,7 +315,7 @@ public final class Gateway implements Worker.Owner {
             config.limits().region(),
             server.address().getPort(),
             clock);
-    var keyMaintenance = kmsKeys.maintenance(clock);
+    var keyMaintenance = kmsKeys.maintenance();
     var writes = new ServiceWrites(index, authorizer, handlers);
     var inventories = new InventoryWorker(index, writes, refusals, clock);
     var logDelivery =
@@ -322,7 +324,7 @@ public final class Gateway implements Worker.Owner {
     var notifications =
         new ChangeSender(
             "notifications", new Notifications(index, destinations, clock), index, clock, registry);
-    var feeds = new ChangeFeeds(index, clock, registry);
+    var feeds = new ChangeFeeds(index, storeClock, registry);
     feeds.add(notifications);
     Optional<HttpServer> website = Optional.empty();
     var address = config.website().listen();

@@ -45,6 +45,7 @@ import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Index;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.fixture.SplitIndex;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.metadata.fixture.StandaloneIndex;
@@ -198,7 +199,7 @@ public final class TestStore implements AutoCloseable {
         DayLength.ONE_DAY,
         (bucket, version) -> {},
         new SecureRandom(),
-        clock,
+        StoreClock.of(clock),
         new ClientTraffic(),
         Tracer.LOCAL,
         AuditLog.NONE,

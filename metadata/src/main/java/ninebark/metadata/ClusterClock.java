@@ -3,10 +3,10 @@ package ninebark.metadata;
 import java.time.Duration;
 
 /**
- * The clock of the index, which dates everything stored. It follows the clocks of the submitters
- * and never goes back, with one exception. After a clock that was far ahead is corrected, the
- * cluster clock returns to the correct time; otherwise all dates would stand still until that time.
- * Pure.
+ * The newest date of one partition of the index, which it gives to everything stored. It follows
+ * the date of the {@link StoreTime} and never goes back, with one exception. After clocks that were
+ * ahead are corrected, it returns to the correct time; otherwise all dates would stand still until
+ * that time. Pure.
  *
  * @param millis current time, milliseconds since 1970
  * @param beforeJump time before the last jump ahead; 0 if there was none, or it was corrected
@@ -20,18 +20,22 @@ public record ClusterClock(long millis, long beforeJump, long afterJump, long co
   /** Synchronized clocks differ by less. */
   private static final long JUMP_MILLIS = Duration.ofHours(1).toMillis();
 
-  /**
-   * A shorter jump may mean that the cluster was switched off. Wrong clocks are usually years
-   * ahead.
-   */
-  private static final long SUSPICIOUS_MILLIS = Duration.ofDays(7).toMillis();
-
-  /**
-   * Time in which a suspicious jump can be corrected before anything is deleted because of its age.
-   */
+  /** Time after a jump in which the saved replies of all submitters are kept. */
   private static final long WAIT_MILLIS = Duration.ofHours(1).toMillis();
 
-  /** Returns the clock after a command with this timestamp. */
+  /**
+   * Returns the clock after a log entry with the store's time.
+   *
+   * @param isNewest false if the partition knows a later reading of the clocks. An earlier date
+   *     then shows only that the entry was delayed
+   */
+  public ClusterClock following(long date, boolean isNewest) {
+    return isNewest && millis - date > StoreTime.TOLERANCE_MILLIS
+        ? new ClusterClock(date, 0, 0, date)
+        : advancedTo(Math.max(millis, date));
+  }
+
+  /** Returns the clock after a log entry that has only a date, as before feature level 3. */
   public ClusterClock advancedTo(long stamp) {
     if (millis > 0 && stamp - millis > JUMP_MILLIS) {
       // After several jumps, only the time before the first one is certainly correct.
@@ -46,12 +50,5 @@ public record ClusterClock(long millis, long beforeJump, long afterJump, long co
   /** Returns true within an hour after a jump of any length. */
   public boolean hasJumpedRecently() {
     return beforeJump > 0 && millis - afterJump < WAIT_MILLIS;
-  }
-
-  /** Returns the length of a recent jump that is too long for a downtime, or zero. */
-  public Duration suspiciousJump() {
-    return hasJumpedRecently() && afterJump - beforeJump > SUSPICIOUS_MILLIS
-        ? Duration.ofMillis(afterJump - beforeJump)
-        : Duration.ZERO;
   }
 }

@@ -249,6 +249,17 @@ public sealed interface Command<R extends Reply> {
   /** Records the feature level that all replicas support. It never falls. */
   record RaiseFeatureLevel(long level) implements Root<Reply.Done> {}
 
+  /** Does nothing, but its log entry carries the store's time into an idle index. */
+  @Since(StoreTime.LEVEL)
+  record RecordTime() implements Root<Reply.Done> {}
+
+  /**
+   * Sets the store's time to that of the wall clocks, if they still show about the date that an
+   * operator has checked.
+   */
+  @Since(StoreTime.LEVEL)
+  record ConfirmDate(Instant shown) implements Root<Reply.ConfirmDate> {}
+
   /**
    * Acquires or renews the lease of the background leader; refused while another process holds it.
    * The lease expires by the cluster clock, so two processes may believe for a while that they hold

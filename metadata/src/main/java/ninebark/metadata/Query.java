@@ -649,6 +649,14 @@ public sealed interface Query<R> {
   /** Returns the clock that dates everything stored. */
   record ReadClock() implements OfRoot<ClusterClock> {}
 
+  /** Returns the store's time at the newest log entry; empty if no entry has carried one. */
+  @Since(StoreTime.LEVEL)
+  record ReadStoreTime() implements OfRoot<Optional<StoreTime>> {}
+
+  /** Returns the wall clock of the queried replica's machine, in milliseconds since 1970. */
+  @Since(StoreTime.LEVEL)
+  record ReadReplicaClock() implements OfReplica<Long> {}
+
   /** Returns the commands that the state machine of one partition failed to apply. */
   record ReadFailedCommands() implements OfRoot<FailedCommands> {}
 

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import ninebark.storagenode.record.Since;
 
 /** Replies to commands. Each command has a sealed type of its own. */
 public sealed interface Reply {
@@ -119,6 +120,12 @@ public sealed interface Reply {
    *     these keys
    */
   record TakePartition(boolean isTrimmed) implements Reply {}
+
+  /**
+   * @param isConfirmed false if the wall clocks show another date
+   */
+  @Since(StoreTime.LEVEL)
+  record ConfirmDate(boolean isConfirmed) implements Reply {}
 
   sealed interface CreateBucket extends Reply {
     record Created(Bucket bucket) implements CreateBucket {}

@@ -19,18 +19,18 @@ class ClusterClockTest {
     assertThat(set.advancedTo(0).millis())
         .describedAs("a clock that lost its battery")
         .isEqualTo(NOW);
-    assertThat(set.suspiciousJump()).isZero();
+    assertThat(set.hasJumpedRecently()).isFalse();
   }
 
   @Test
   void the_cluster_clock_returns_after_a_wrong_jump_ahead() {
     var wrong = set.advancedTo(NOW + 5 * YEAR).advancedTo(NOW + 5 * YEAR + MINUTE);
     assertThat(wrong.millis()).isEqualTo(NOW + 5 * YEAR + MINUTE);
-    assertThat(wrong.suspiciousJump()).isEqualTo(Duration.ofMillis(5 * YEAR));
+    assertThat(wrong.hasJumpedRecently()).isTrue();
     var right = wrong.advancedTo(NOW + 2 * MINUTE);
     assertThat(right.millis()).isEqualTo(NOW + 2 * MINUTE);
     assertThat(right.correctedAt()).isEqualTo(NOW + 2 * MINUTE);
-    assertThat(right.suspiciousJump()).isZero();
+    assertThat(right.hasJumpedRecently()).isFalse();
     assertThat(right.advancedTo(NOW).millis()).isEqualTo(NOW + 2 * MINUTE);
   }
 
@@ -41,10 +41,17 @@ class ClusterClockTest {
   }
 
   @Test
-  void a_downtime_of_a_night_is_no_suspicious_jump() {
+  void a_small_step_back_after_a_downtime_is_no_correction() {
     var morning = set.advancedTo(NOW + 600 * MINUTE);
-    assertThat(morning.suspiciousJump()).isZero();
+
     assertThat(morning.advancedTo(NOW + 590 * MINUTE).millis()).isEqualTo(NOW + 600 * MINUTE);
+  }
+
+  @Test
+  void only_the_newest_reading_of_the_clocks_can_correct_the_date() {
+    assertThat(set.following(NOW - 10 * MINUTE, false)).isEqualTo(set);
+    assertThat(set.following(NOW - 10 * MINUTE, true).millis()).isEqualTo(NOW - 10 * MINUTE);
+    assertThat(set.following(NOW - 1, true)).isEqualTo(set);
   }
 
   @Test
@@ -53,6 +60,6 @@ class ClusterClockTest {
         set.advancedTo(NOW + YEAR)
             .advancedTo(NOW + YEAR + 30 * MINUTE)
             .advancedTo(NOW + YEAR + 61 * MINUTE);
-    assertThat(later.suspiciousJump()).isZero();
+    assertThat(later.hasJumpedRecently()).isFalse();
   }
 }

@@ -2,7 +2,7 @@ package ninebark.bench.jmh;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,7 +120,7 @@ public class IdentityBenchmark {
   }
 
   private Identities open() throws IOException {
-    return Identities.open(accounts, index, secrets, (_, _) -> {}, InstantSource.system());
+    return Identities.open(accounts, index, secrets, (_, _) -> {}, Instant::now);
   }
 
   /** Finds the user of an access key and evaluates the policies for one request. */

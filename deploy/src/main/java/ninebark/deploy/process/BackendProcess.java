@@ -35,6 +35,9 @@ import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.Query;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.time.IndexPeers;
+import ninebark.metadata.time.ProcessClock;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.scrub.IndexScrub;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.DiskLocation;
@@ -135,6 +138,7 @@ public final class BackendProcess implements AutoCloseable {
           List.of("cluster.index-replicas: missing, the role index needs them"));
     }
     var nodes = nodes(data);
+    var clock = new ProcessClock(InstantSource.system());
     var rootKeys = data.rootKey(config, environment).require(() -> {});
     var replica =
         resources.add(
@@ -143,12 +147,19 @@ public final class BackendProcess implements AutoCloseable {
                 replicas.get().replicaMembership(membership, config.cluster()),
                 IndexLimits.DEFAULT,
                 memory,
-                InstantSource.system(),
+                clock,
                 meters,
                 panic));
-    var partitions = resources.add(replicas.get().index(Optional.of(replica), meters));
+    var partitions = resources.add(replicas.get().index(Optional.of(replica), clock, meters));
+    var peers =
+        new IndexPeers(
+            membership.node(),
+            resources.add(replicas.get().members()),
+            replicas.get().group()::peers,
+            Optional.of(replica));
+    resources.add(new Timekeeper(clock, replica, Optional.of(peers), config.timekeeping())).start();
     resources.add(rootKeyUpdates(replica, rootKeys)).start();
-    resources.add(IndexScrub.start(replica, config.scrub(), InstantSource.system(), meters));
+    resources.add(IndexScrub.start(replica, config.scrub(), clock, meters));
     nodes.ifPresent(
         connected ->
             ReplicaSnapshots.start(
@@ -159,7 +170,7 @@ public final class BackendProcess implements AutoCloseable {
                 new DataCipher(rootKeys),
                 config,
                 resources,
-                InstantSource.system(),
+                clock,
                 meters));
     return replica;
   }

@@ -2,6 +2,7 @@ package ninebark.deploy.process;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.EnumSet;
 import java.util.List;
@@ -75,13 +76,13 @@ public record ClusterIndex(IndexGroup group, IndexTransport transport) {
   }
 
   /**
-   * Connects to all partitions of the index.
+   * Connects a tool to all partitions of the index. Its commands leave the time as it is.
    *
    * @param replica the replica in this process, which the caller closes
    */
   public PartitionedIndex index(Optional<SelfRepairingIndex> replica, MeterRegistry meters)
       throws IOException {
-    return index(replica, InstantSource.system(), meters);
+    return index(replica, InstantSource.fixed(Instant.EPOCH), meters);
   }
 
   /** Connects to all partitions of the index, and dates commands with this clock. */

@@ -32,6 +32,7 @@ import ninebark.erasure.Codecs;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.time.ProcessClock;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.wire.StorageNodes;
@@ -68,7 +69,7 @@ public final class Store implements AutoCloseable {
       String name,
       NinebarkConfig config,
       Map<String, String> environment,
-      InstantSource clock,
+      ProcessClock clock,
       SecureRandom random,
       PrometheusMeterRegistry meters,
       OpenResources resources) {}
@@ -169,7 +170,14 @@ public final class Store implements AutoCloseable {
               : StorePlace.ofAllRoles(config, growing, environment, clock, resources, panic);
       var name = place.identity().map(ClusterIdentity::node).orElse("ninebark");
       var inputs =
-          new Inputs(name, config, environment, clock, new SecureRandom(), meters, resources);
+          new Inputs(
+              name,
+              config,
+              environment,
+              new ProcessClock(clock),
+              new SecureRandom(),
+              meters,
+              resources);
       ProcessMetrics.bind(meters, place.identity());
       data = new StoreData(inputs, place, panic);
       var workers = new StoreWorkers(inputs, data, this::runningReads);
@@ -181,7 +189,7 @@ public final class Store implements AutoCloseable {
       }
       admin = new StoreAdmin(inputs, data, workers, s3);
 
-      workers.start(admin.status::isClockTrusted);
+      workers.start();
       s3.start(workers.isBackgroundLeader);
       admin.start();
       if (place.admission().isPresent()) {

@@ -4,7 +4,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +14,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.admin.audit.DenialEndpoints;
 import ninebark.deploy.admin.backup.BackupEndpoints;
 import ninebark.deploy.admin.client.LocalServer;
+import ninebark.deploy.admin.clock.ClockEndpoints;
 import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.disk.MachineEndpoints;
@@ -66,6 +66,7 @@ import ninebark.metadata.AllBuckets;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionBalancer;
@@ -80,7 +81,7 @@ import ninebark.storagenode.failure.Failures;
  */
 final class StoreAdmin {
   private final NinebarkConfig config;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
   final StoreData data;
@@ -115,7 +116,7 @@ final class StoreAdmin {
     this.workers = workers;
     this.s3 = s3;
     gateway = s3.gateway;
-    keyService = data.rootKey.monitor(data.rootKeys, clock).map(resources::add);
+    keyService = data.rootKey.monitor(data.rootKeys, clock.machine()).map(resources::add);
     failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
     buckets = new AllBuckets(data.index, this::owners);
     upkeep = data.member.map(member -> resources.add(new MemberUpkeep(member, data, workers)));
@@ -129,7 +130,8 @@ final class StoreAdmin {
                     PartitionMonitor.start(
                         data.index,
                         config.cluster().partitionLimits(),
-                        new PartitionBalancer(data.index, all.group().id(), all::members),
+                        new PartitionBalancer(
+                            data.index, all.group().id(), all::members, data.time::isClockRight),
                         workers.isBackgroundLeader,
                         meters)));
     status = resources.add(statusCollector());
@@ -227,6 +229,7 @@ final class StoreAdmin {
             .endpoints());
     endpoints.putAll(UploadsEndpoints.of(workers.abandonedUploads));
     endpoints.putAll(ReencodingEndpoints.of(workers.reencodings));
+    endpoints.putAll(ClockEndpoints.of(data.time, backup::local));
     endpoints.putAll(UpgradeEndpoints.of(data.index, Version.ofBuild()));
     endpoints.putAll(
         new DiagnoseEndpoints(
@@ -280,16 +283,14 @@ final class StoreAdmin {
                         .orElse(config.cluster().indexReplicas().size()))));
   }
 
-  private StatusCollector statusCollector() throws IOException {
+  private StatusCollector statusCollector() {
     return StatusCollector.start(
         new StatusCollector.Sources(
             data.map,
             data.disks,
             data::nodes,
             this::configuredClasses,
-            data.replicas.isPresent()
-                ? Optional.of(replicaSource(data.replicas.get()))
-                : Optional.empty(),
+            data.indexMembers.map(members -> () -> members.list(StatusCollector.INTERVAL)),
             () -> data.cluster().indexReplicas(),
             () -> upkeep.map(MemberUpkeep::status),
             () -> data.mirrors.map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
@@ -322,6 +323,7 @@ final class StoreAdmin {
             s3.backup::knownStatus,
             s3.tiers::status,
             s3.replicatedBuckets::sites,
+            data.time::state,
             failedCommands,
             resources.workers()),
         clock,
@@ -351,7 +353,7 @@ final class StoreAdmin {
     var request = new SelfRequest(s3.localClient());
     var authorizer =
         new AdminAuthorizer(
-            gateway.identities().accounts(), gateway.identities(), StoreData.ROOT, clock);
+            gateway.identities().accounts(), gateway.identities(), StoreData.ROOT, clock.machine());
     return AdminServer.start(
         config.admin(),
         config.gateway().http(),
@@ -409,11 +411,6 @@ final class StoreAdmin {
   }
 
   /** Returns a source that lists the replicas over its own connection. */
-  private StatusCollector.ReplicaSource replicaSource(ClusterIndex all) throws IOException {
-    var members = resources.add(all.members());
-    return () -> members.list(StatusCollector.INTERVAL);
-  }
-
   private List<Path> secretFiles() {
     return List.of(
         data.credentialsFile(),

@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.setup.config.AccountConfig;
 import ninebark.deploy.setup.config.AvailableMemory;
@@ -19,6 +19,7 @@ import ninebark.deploy.setup.config.ClusterConfig;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.Profile;
+import ninebark.deploy.setup.config.ReplicaConfig;
 import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
@@ -49,9 +50,14 @@ import ninebark.metadata.RestoreHold;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.recovery.RecoveredHold;
+import ninebark.metadata.time.IndexPeers;
+import ninebark.metadata.time.ProcessClock;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
@@ -80,7 +86,7 @@ final class StoreData {
   private static final Logger LOG = LoggerFactory.getLogger(StoreData.class);
 
   private final NinebarkConfig config;
-  private final InstantSource clock;
+  private final ProcessClock clock;
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
 
@@ -108,6 +114,9 @@ final class StoreData {
   /** The index replicas of a cluster; empty in a single server. */
   final Optional<ClusterIndex> replicas;
 
+  /** The connection to the Raft group of those replicas. */
+  final Optional<IndexMembers> indexMembers;
+
   /** The index replica in this process, if there is one. */
   final Optional<SelfRepairingIndex> replica;
 
@@ -115,6 +124,7 @@ final class StoreData {
   final Optional<StorageNodes> nodes;
 
   final Index index;
+  final Timekeeper time;
   final RestoreHold hold;
   final CurrentClusterMap map;
   final Tiers tiers;
@@ -177,7 +187,13 @@ final class StoreData {
             ? resources.add(replicas.get().index(replica, clock, meters))
             : replica.orElseThrow();
     hold = new RestoreHold(index);
+    indexMembers =
+        replicas.isPresent()
+            ? Optional.of(resources.add(replicas.get().members()))
+            : Optional.empty();
+    time = resources.add(timekeeper(inputs.name()), folder.index());
     awaitIndex();
+    time.start();
     if (replica.isEmpty()) {
       // A replica checks this itself.
       var upgrade = index.upgrade();
@@ -196,6 +212,8 @@ final class StoreData {
     if (membership.isEmpty()) {
       DiskFolders.requireAll(config, folder, map.get());
     }
+    // A new store has got its feature level with its first map.
+    time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
     tiers = resources.add(new Tiers(index, cipher, S3Provider::new, clock, meters));
     memberClasses = member.map(own -> new MemberClasses(map, own::config));
     classes =
@@ -226,6 +244,14 @@ final class StoreData {
     }
   }
 
+  private Timekeeper timekeeper(String name) {
+    Supplier<List<IndexPeer>> listed =
+        () -> cluster().indexReplicas().stream().map(ReplicaConfig::peer).toList();
+    Optional<Timekeeper.Peers> peers =
+        indexMembers.map(group -> new IndexPeers(name, group, listed, replica));
+    return new Timekeeper(clock, index, peers, config.timekeeping());
+  }
+
   void connectJoinedNodes(ClusterMap current) {
     nodes.ifPresent(
         all ->
@@ -252,7 +278,9 @@ final class StoreData {
   private void awaitIndex() throws IOException {
     while (true) {
       try {
-        ClusterIndex.awaitResponse(index, Deadline.after(ClusterIdentity.START_TIMEOUT));
+        var deadline = Deadline.after(ClusterIdentity.START_TIMEOUT);
+        ClusterIndex.awaitResponse(index, deadline);
+        time.awaitTime(deadline);
         return;
       } catch (IOException offline) {
         if (member.isEmpty() || Thread.currentThread().isInterrupted()) {

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -46,6 +45,7 @@ import ninebark.lifecycle.backup.Restores;
 import ninebark.lifecycle.tier.TierCommands;
 import ninebark.lifecycle.tier.TierWorker;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.TracedIndex;
 import ninebark.metadata.pack.TierRecall;
 import ninebark.storagenode.background.ClientTraffic;
@@ -59,7 +59,7 @@ final class StoreGateway {
   private static final Duration MIN_TIER_INTERVAL = Duration.ofSeconds(1);
 
   private final NinebarkConfig config;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
   private final StoreData data;
@@ -243,7 +243,7 @@ final class StoreGateway {
             data.credentials.accessKey(),
             data.credentials.secretKey(),
             config.gateway().limits().region()),
-        clock);
+        clock.machine());
   }
 
   private List<AuditCopy> auditCopies(String process) throws IOException {

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -30,6 +29,7 @@ import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.Content;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.lease.BackgroundLeader;
 import ninebark.metadata.pack.LedgerBuilder;
 import ninebark.metadata.raft.SelfRepairingIndex;
@@ -56,7 +56,7 @@ final class StoreWorkers {
       () -> new IndexInspector.Inspection(0, List.of());
 
   private final NinebarkConfig config;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
   private final SecureRandom random;
@@ -191,21 +191,17 @@ final class StoreWorkers {
         resources.add(new AccessRecorder(data.index, config.lifecycle().day(), clock, meters));
   }
 
-  /**
-   * @param isClockTrusted lifecycle rules and garbage collection delete by age, and wait for that
-   */
-  void start(BooleanSupplier isClockTrusted) {
+  void start() {
     ledger.start(isBackgroundLeader);
     scrubber.start();
     diskFailover.start();
     rebalancer.start();
     stripeRebalancer.start();
     snapshots.ifPresent(IndexSnapshots::start);
-    BooleanSupplier mayDelete =
-        () -> isBackgroundLeader.getAsBoolean() && isClockTrusted.getAsBoolean();
-    garbageCollector.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, mayDelete));
-    lifecycle.start(mayDelete);
-    abandonedUploads.start(mayDelete);
+
+    garbageCollector.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
+    lifecycle.start(isBackgroundLeader);
+    abandonedUploads.start(isBackgroundLeader);
     reencodings.start(isBackgroundLeader);
     // Without garbage collection, a compaction only takes more space.
     compactor.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
@@ -218,7 +214,11 @@ final class StoreWorkers {
     var backgroundLeader =
         resources.add(
             BackgroundLeader.start(
-                data.index, BackgroundLeader.LEASE, data.creationTimes::setGcWatermark, meters));
+                data.index,
+                BackgroundLeader.LEASE,
+                data.time::isOwnClockRight,
+                data.creationTimes::setGcWatermark,
+                meters));
     return backgroundLeader::isHeld;
   }
 

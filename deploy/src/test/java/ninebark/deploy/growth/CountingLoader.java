@@ -56,7 +56,7 @@ final class CountingLoader extends ClassLoader {
 
   /** The code for which a test lets time pass. Elsewhere, that would look like a stalled device. */
   private static final Predicate<String> SCHEDULERS =
-      Pattern.compile("ninebark/(lifecycle|metadata/snapshot)/.*").asMatchPredicate();
+      Pattern.compile("ninebark/(lifecycle|metadata/snapshot|metadata/time)/.*").asMatchPredicate();
 
   private static final String LOOP = "ninebark/storagenode/background/BackgroundLoop";
   private static final String ROUNDS = "ninebark/storagenode/background/WorkerRounds";

@@ -105,7 +105,7 @@ public final class GrowthRun implements Callable<Findings> {
   /** The worker that completes an index of release 0.1.0, which the others then rely on. */
   private static final String LEDGER = "index ledger";
 
-  /** Longer than a day and than the grace of garbage, but no jump that the index distrusts. */
+  /** Longer than a day and than the grace of garbage. */
   private static final Duration TIME_BETWEEN_CHANGES = Duration.ofMinutes(55);
 
   private static final String SETTINGS =

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -76,6 +77,8 @@ import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.metadata.lifecycle.TieringConfig;
 import ninebark.metadata.pack.LedgerBuilder;
 import ninebark.metadata.partition.PartitionSplit;
+import ninebark.metadata.time.ProcessClock;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.rebalance.RebalanceConfig;
@@ -85,6 +88,7 @@ import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
@@ -165,7 +169,8 @@ public final class SimulatedGateway {
   public SimulatedGateway(
       InetAddress host,
       InetSocketAddress receiver,
-      Index index,
+      Function<InstantSource, Index> connector,
+      Timekeeper.Peers peers,
       Disks disks,
       DiskTasks onNodes,
       DiskFiles journal,
@@ -173,9 +178,15 @@ public final class SimulatedGateway {
       byte[] rootKey,
       Times times)
       throws IOException {
-    this.index = index;
+
     this.disks = disks;
-    var clock = InstantSource.system();
+    var clock = new ProcessClock(InstantSource.system());
+    index = connector.apply(clock);
+    var time =
+        new Timekeeper(
+            clock, index, Optional.of(peers), new Timekeeper.Settings(times.orphanAge, false));
+    time.awaitTime(Deadline.after(Duration.ZERO));
+    time.start();
     var creationTimes = new StripeClock(clock);
     map = new CurrentClusterMap(index, index.query(new Query.ReadClusterMap()).orElseThrow());
     creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
@@ -193,7 +204,11 @@ public final class SimulatedGateway {
     var tasks = new ClusterTasks(index, onNodes, new TaskRunner(disks::disk), meters);
     backgroundLeader =
         BackgroundLeader.start(
-            index, BackgroundLeader.LEASE, creationTimes::setGcWatermark, meters);
+            index,
+            BackgroundLeader.LEASE,
+            time::isOwnClockRight,
+            creationTimes::setGcWatermark,
+            meters);
     var repair = RepairConfig.DEFAULT.withGrace(times.grace);
     var scrub = ScrubConfig.DEFAULT;
     scrubber =

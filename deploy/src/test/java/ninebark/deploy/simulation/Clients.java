@@ -63,6 +63,7 @@ final class Clients {
   private static final Set<String> UNAVAILABLE =
       Set.of(
           "InternalError",
+          "RequestTimeTooSkewed",
           "RequestTimeout",
           "ServiceUnavailable",
           "SlowDown",

@@ -2,6 +2,9 @@ package ninebark.deploy.simulation;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import ninebark.deploy.process.SimulatedGateway;
@@ -58,9 +61,20 @@ final class ExpiringObjects {
   void awaitEnd(Clients.Session session) throws IOException, InterruptedException {
     for (var object : objects) {
       var path = "/" + BUCKET + "/" + object.key;
-      while (session.send("HEAD", path, "", Headers.EMPTY, new byte[0]).status() != 404) {
+      while (isAwaited(session.send("HEAD", path, "", Headers.EMPTY, new byte[0]))) {
         Thread.sleep(SimulatedGateway.DAY.dividedBy(10));
       }
     }
+  }
+
+  /** An object that was stored while most clocks were days ahead keeps that date. */
+  private boolean isAwaited(HttpConnection.Response head) {
+    var latest = Instant.ofEpochMilli(scheduler.trueMillis()).plus(Duration.ofHours(1));
+    return head.status() != 404
+        && head.headers()
+            .first("last-modified")
+            .map(date -> DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from))
+            .filter(latest::isBefore)
+            .isEmpty();
   }
 }

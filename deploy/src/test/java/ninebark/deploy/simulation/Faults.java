@@ -36,7 +36,7 @@ final class Faults {
     FULL_DISK,
     /** Bits of one disk, always the same, are changed. */
     DAMAGE,
-    /** The wall clock of a process jumps by minutes. */
+    /** The wall clock of one process or of all jumps by minutes or years, in either direction. */
     CLOCK,
     /** An operator replaces a drive by an empty one, if all is well. */
     REPLACED_DRIVE,
@@ -64,12 +64,15 @@ final class Faults {
     PACKING
   }
 
-  /** Larger errors of the clock let gateways refuse all signatures. */
-  private static final Duration MAX_CLOCK_ERROR = Duration.ofMinutes(10);
+  /** With a larger error, a gateway refuses the signatures of all clients. */
+  private static final Duration SMALL_CLOCK_ERROR = Duration.ofMinutes(10);
+
+  private static final int MAX_CLOCK_ERROR_DAYS = 3_650;
+  private static final Duration MAX_WRONG_DATE_TIME = Duration.ofMinutes(2);
 
   private final World world;
   private final List<Kind> kinds = new ArrayList<>();
-  private final Duration meanInterval;
+  private Duration meanInterval;
   private boolean isOver;
 
   /**
@@ -87,6 +90,13 @@ final class Faults {
 
   List<Kind> kinds() {
     return kinds;
+  }
+
+  /** Makes these the only kinds of faults, whatever the seed has chosen. */
+  void choose(Duration interval, Kind... chosen) {
+    meanInterval = interval;
+    kinds.clear();
+    kinds.addAll(List.of(chosen));
   }
 
   /** Begins to cause faults. */
@@ -164,10 +174,7 @@ final class Faults {
           throw new UncheckedIOException(impossible);
         }
       }
-      case CLOCK -> {
-        var error = upTo(MAX_CLOCK_ERROR.multipliedBy(2)).minus(MAX_CLOCK_ERROR);
-        host.process().setClockError(error);
-      }
+      case CLOCK -> setClocks(random.nextInt(4) == 0 ? site.hosts() : List.of(host));
       case REPLACED_DRIVE -> world.replaceDrive(site, node);
       case ADDED_NODE -> world.expand(site);
       case DRAINED_NODE -> world.drain(site, node);
@@ -203,6 +210,23 @@ final class Faults {
 
   boolean isOver() {
     return isOver;
+  }
+
+  /** Gives these machines the same wrong time, as a bad time server would. */
+  private void setClocks(List<Network.Host> hosts) {
+    var processes = hosts.stream().map(Network.Host::process).toList();
+    var random = world.random;
+    boolean isLarge = random.nextBoolean();
+    var error =
+        isLarge
+            ? Duration.ofDays(random.nextInt(-MAX_CLOCK_ERROR_DAYS, MAX_CLOCK_ERROR_DAYS))
+            : upTo(SMALL_CLOCK_ERROR.multipliedBy(2)).minus(SMALL_CLOCK_ERROR);
+    processes.forEach(process -> process.setClockError(error));
+    if (isLarge) {
+      world.scheduler.after(
+          upTo(MAX_WRONG_DATE_TIME),
+          () -> processes.forEach(process -> process.setClockError(Duration.ZERO)));
+    }
   }
 
   /** Ends all faults and starts what is down. */

@@ -2,21 +2,29 @@ package ninebark.deploy.simulation;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.raft.SimulatedIndexClient;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
+import ninebark.metadata.time.Timekeeper;
 
 /** The servers of an index. Each has a replica of all its partitions. */
 final class IndexServers {
   private static final UUID FIRST = new UUID(0, 0);
+
+  /** The clock of a tool, whose commands leave the time as it is. */
+  private static final InstantSource NO_TIME = InstantSource.fixed(Instant.EPOCH);
+
   private static final Duration LEADER_TIMEOUT = Duration.ofMillis(1500);
 
   /** Time for which the replicas of a merged partition stay. */
@@ -95,7 +103,7 @@ final class IndexServers {
           try {
             var _ =
                 clients
-                    .computeIfAbsent(log, _ -> new SimulatedIndexClient(leader(host, log)))
+                    .computeIfAbsent(log, _ -> new SimulatedIndexClient(leader(host, log), NO_TIME))
                     .submit(trim);
           } catch (IOException leaderHasChanged) {
             // The next leader goes on.
@@ -137,10 +145,57 @@ final class IndexServers {
     return isReplaced;
   }
 
-  /** Returns the index as a process of a host uses it. */
+  /** Returns the clocks of the servers as a process of a host reads them. */
+  Timekeeper.Peers clocks(Network.Host host) {
+    return new Timekeeper.Peers() {
+      @Override
+      public String self() {
+        return host.toString();
+      }
+
+      @Override
+      public ClockReadings read() {
+        var requests = new LinkedHashMap<Network.Host, CompletableFuture<byte[]>>();
+        hosts()
+            .forEach(
+                server ->
+                    requests.put(
+                        server,
+                        network.request(
+                            host,
+                            server,
+                            LEADER_TIMEOUT,
+                            response -> response.complete(new byte[0]))));
+        int voterCount = requests.size();
+        requests
+            .values()
+            .removeIf(request -> request.handle((_, failure) -> failure != null).join());
+        var readings = new LinkedHashMap<String, Long>();
+        requests
+            .keySet()
+            .forEach(
+                server ->
+                    readings.put(
+                        server.toString(),
+                        scheduler.trueMillis() + server.process().clockErrorMillis()));
+        return new ClockReadings(readings, voterCount);
+      }
+
+      /** A gateway has no replica. */
+      @Override
+      public void handOver(List<String> successors) {}
+    };
+  }
+
+  /** Returns the index as a tool on a host uses it. */
   Index client(Network.Host host) {
+    return client(host, NO_TIME);
+  }
+
+  /** Returns the index as a gateway with this clock uses it. */
+  Index client(Network.Host host, InstantSource clock) {
     return SimulatedIndexClient.partitioned(
-        leader(host, first()), group -> leader(host, logs.get(group)));
+        leader(host, first()), group -> leader(host, logs.get(group)), clock);
   }
 
   private SimulatedIndexClient.Leader leader(Network.Host host, ReplicatedLog log) {

@@ -49,9 +49,9 @@ final class Simulation {
   private Simulation() {}
 
   /**
-   * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code repeat SEED}, {@code
-   * find FAULT}, {@code run SECONDS}, {@code count CLUSTERS}, {@code poll} or {@code monitors}.
-   * Exits with 1 if a guarantee was broken, or if a planted fault was not found.
+   * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code clocks SEED}, {@code
+   * repeat SEED}, {@code find FAULT}, {@code run SECONDS}, {@code count CLUSTERS}, {@code poll} or
+   * {@code monitors}. Exits with 1 if a guarantee was broken, or if a planted fault was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.
@@ -75,6 +75,7 @@ final class Simulation {
           case "find" -> isFound(ReplicatedLog.Fault.valueOf(arguments[1]));
           case "short" -> isGood(Long.parseLong(arguments[1]), SHORT_BUSY_TIME);
           case "az" -> survivesDestroyedAz(Long.parseLong(arguments[1]));
+          case "clocks" -> survivesWrongClocks(Long.parseLong(arguments[1]));
           case "run" -> runFor(Duration.ofSeconds(Long.parseLong(arguments[1])));
           case "count" -> run(1, count -> count < Integer.parseInt(arguments[1]));
           default -> throw new IllegalArgumentException("unknown command " + arguments[0]);
@@ -153,11 +154,16 @@ final class Simulation {
   private static Result simulate(
       long seed, ReplicatedLog.Fault fault, Duration busyTime, Set<Faults.Kind> without)
       throws IOException {
-    var world = new World(seed, fault, without);
+    boolean isAged = busyTime.equals(BUSY_TIME) && seed % AGED_PART == 0;
+    return simulate(new World(seed, fault, without), busyTime, isAged);
+  }
+
+  private static Result simulate(World world, Duration busyTime, boolean isAged)
+      throws IOException {
     var violation = Optional.<Throwable>empty();
     try {
       SPEEDS.measure(world, () -> world.run(CLIENT_COUNT, CLIENT_PAUSE, busyTime));
-      world.finish(busyTime.equals(BUSY_TIME) && seed % AGED_PART == 0);
+      world.finish(isAged);
     } catch (RuntimeException found) {
       violation = Optional.of(found);
     } finally {
@@ -189,7 +195,10 @@ final class Simulation {
   }
 
   private static boolean isGood(long seed, Duration busyTime) throws IOException {
-    var result = simulate(seed, ReplicatedLog.Fault.NONE, busyTime);
+    return isGood(seed, simulate(seed, ReplicatedLog.Fault.NONE, busyTime));
+  }
+
+  private static boolean isGood(long seed, Result result) {
     System.out.printf("seed %d: %s, history %x%n", seed, result.description, result.hash);
     result.violation.ifPresent(found -> found.printStackTrace(System.out));
     return result.violation.isEmpty();
@@ -210,6 +219,13 @@ final class Simulation {
     } finally {
       world.close();
     }
+  }
+
+  /** The cluster exists until old data must be gone, so the rules must work again afterwards. */
+  private static boolean survivesWrongClocks(long seed) throws IOException {
+    var world = new World(seed, ReplicatedLog.Fault.NONE, Set.of());
+    world.faults().choose(Duration.ofSeconds(5), Faults.Kind.CLOCK);
+    return isGood(seed, simulate(world, SHORT_BUSY_TIME, true));
   }
 
   private static boolean isRepeatable(long seed) throws IOException {

@@ -1,6 +1,7 @@
 package ninebark.deploy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
@@ -16,6 +17,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,13 +75,9 @@ class SimulationTest {
     return jar;
   }
 
-  /**
-   * Returns the feature level of the clusters. The gate keeps the first level until long runs have
-   * found no more faults at the second, because any change of the code changes its histories.
-   */
+  /** Returns the feature level of the clusters, which is that of a new store by default. */
   private static int featureLevel() {
-    int usual = Long.getLong(LONG_RUN) == null ? Soak.choose(1, 2) : 2;
-    return Integer.getInteger("ninebark.level", usual);
+    return Integer.getInteger("ninebark.level", StoreTime.LEVEL);
   }
 
   /** Runs {@link Simulation} with these arguments. */
@@ -196,6 +194,29 @@ class SimulationTest {
   @Tag("soak")
   void a_destroyed_az_is_repaired_and_replaced() throws IOException, InterruptedException {
     simulate("az", System.getProperty("ninebark.seed", SMALL_CLUSTER_SEED));
+  }
+
+  @Test
+  @Tag("gate")
+  void clocks_that_err_by_years_delete_nothing_early_and_stop_no_rule()
+      throws IOException, InterruptedException {
+    simulate("clocks", System.getProperty("ninebark.seed", SMALL_CLUSTER_SEED));
+  }
+
+  @Test
+  @Tag("soak")
+  void a_time_that_jumps_with_the_clocks_is_found() throws IOException {
+    plant(
+        "metadata/src/main/java/ninebark/metadata/StoreTime.java",
+        "Math.min(steadyMillis, wallMillis)",
+        "wallMillis");
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 2; seed < 10; seed++) {
+                simulate("clocks", Integer.toString(seed));
+              }
+            })
+        .hasMessageContaining("was deleted before its time");
   }
 
   @Test

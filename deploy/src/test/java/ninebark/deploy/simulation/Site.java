@@ -201,7 +201,8 @@ final class Site {
                     new SimulatedGateway(
                         gateway.host.address,
                         receiver,
-                        index.client(gateway.host),
+                        clock -> index.client(gateway.host, clock),
+                        index.clocks(gateway.host),
                         disks,
                         disks.tasks(
                             task ->

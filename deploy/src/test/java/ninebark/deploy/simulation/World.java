@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import ninebark.deploy.process.SimulatedGateway;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Extent;
@@ -104,7 +104,7 @@ final class World {
   private Optional<String> lastProblem = Optional.empty();
   private final Faults faults;
   private final boolean isUpgraded;
-  private final int featureLevel = Integer.getInteger("ninebark.level", Ledger.LEVEL);
+  private final int featureLevel = Integer.getInteger("ninebark.level", StoreTime.LEVEL);
 
   /**
    * @param fault a broken promise of the log

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.List;
@@ -18,6 +17,7 @@ import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.RestorePointId;
 import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreClock;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Backlog;
@@ -50,7 +50,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
   private final Provider.Connector providers;
   private final BooleanSupplier isRootKeySaved;
   private final BooleanSupplier isBackgroundLeader;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final BackgroundLoop writing =
       new BackgroundLoop("backup", Cost.PER_CHANGE, POLL_INTERVAL, this::writeIfDue);
   private final BackgroundLoop checking =
@@ -86,7 +86,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
       Provider.Connector providers,
       BooleanSupplier isRootKeySaved,
       BooleanSupplier isBackgroundLeader,
-      InstantSource clock,
+      StoreClock clock,
       MeterRegistry meters) {
     this.source = source;
     this.providers = providers;
@@ -304,7 +304,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
       if (plan.hasObjectLock()) {
         checkObjectLock(provider, transcript);
       }
-      new BackupCheck(provider, state, plan, isRootKeySaved, transcript, clock.instant())
+      new BackupCheck(provider, state, plan, isRootKeySaved, transcript, clock.time())
           .run(readsAll);
     } finally {
       oneCheck.unlock();

@@ -36,6 +36,7 @@ import ninebark.lifecycle.archive.StoredManifest;
 import ninebark.metadata.EncryptionHeaders;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.WrongKeyException;
 import ninebark.storagenode.failure.Failures;
@@ -102,6 +103,10 @@ final class BackupCheck {
   private final BooleanSupplier isRootKeySavedHere;
   private final Transcript transcript;
   private final Instant now;
+
+  /** The time by which the date may be ahead. Restore points are kept for so much longer. */
+  private final Duration uncertainty;
+
   private final Optional<BackupState.Checked> last;
   private final Optional<BackupState.Damage> reported;
 
@@ -142,13 +147,14 @@ final class BackupCheck {
       BackupPlan plan,
       BooleanSupplier isRootKeySavedHere,
       Transcript transcript,
-      Instant now)
+      StoreTime time)
       throws IOException {
     this.state = state;
     this.plan = plan;
     this.isRootKeySavedHere = isRootKeySavedHere;
     this.transcript = transcript;
-    this.now = now;
+    now = time.date();
+    uncertainty = Duration.between(time.earliest(), now);
     began = now;
     last = state.checked(plan);
     reported = state.damage(plan);
@@ -359,6 +365,7 @@ final class BackupCheck {
           chains,
           manifests,
           isExtended ? extendedKeep : plan.keep(),
+          uncertainty,
           isExtended
               ? Collections.max(List.of(prunedBefore, manifests.entries().firstKey()))
               : prunedBefore,

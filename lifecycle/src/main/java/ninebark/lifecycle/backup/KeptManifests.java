@@ -32,7 +32,9 @@ import ninebark.storagenode.units.Amounts;
  * Threads: one.
  */
 final class KeptManifests {
-  /** A longer time between two manifests counts only this much: the clock may have jumped. */
+  /**
+   * A longer time between two manifests counts only this much, so that downtime deletes no history.
+   */
   private static final Duration MAX_STEP = ManifestWriter.IDLE_INTERVAL.multipliedBy(2);
 
   private final Archive archive;
@@ -66,6 +68,7 @@ final class KeptManifests {
    * never expires.
    *
    * @param chains a new walk
+   * @param uncertainty how far the date may be ahead of the store's time
    * @param prunedBefore earlier manifests are not expected
    * @param needsReading chooses the manifests of which each copy is read
    * @param ownManifests receives the manifests of this store's chains, the newest first
@@ -74,11 +77,14 @@ final class KeptManifests {
       Chains chains,
       ManifestListing listing,
       Duration keep,
+      Duration uncertainty,
       Instant prunedBefore,
       Predicate<Instant> needsReading,
       Consumer<Manifest> ownManifests)
       throws IOException {
-    var start = head.time().minus(keep);
+    var byChain = head.time().minus(keep);
+    var byStoreTime = byChain.minus(uncertainty);
+    var start = byStoreTime;
     var expected = new TreeSet<Instant>();
     add(head, expected);
     var notBefore = prunedBefore.isBefore(head.time()) ? prunedBefore : head.time();
@@ -121,7 +127,8 @@ final class KeptManifests {
           addInherited();
         }
         var skipped = Duration.between(time, oldest.time()).minus(MAX_STEP);
-        start = skipped.isPositive() ? start.minus(skipped) : start;
+        byChain = skipped.isPositive() ? byChain.minus(skipped) : byChain;
+        start = byChain.isBefore(byStoreTime) ? byChain : byStoreTime;
         oldest = manifest;
         add(oldest, expected);
         transcript.setProgress(Amounts.count(count(), "manifest") + " verified");

@@ -10,6 +10,7 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveSource;
 import ninebark.lifecycle.archive.ManifestWriter;
 import ninebark.metadata.Index;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.provider.Provider;
@@ -204,9 +205,9 @@ public final class PartialBackup {
       boolean isRootKeySaved,
       Permission permission,
       Transcript transcript,
-      Instant now)
+      StoreTime time)
       throws IOException {
-    var check = new BackupCheck(provider, state, plan, () -> isRootKeySaved, transcript, now);
+    var check = new BackupCheck(provider, state, plan, () -> isRootKeySaved, transcript, time);
     check.setMinimumAge(minimumAge);
     check.extendRetention(extendedKeep);
     check.pruneOnlyWith(permission);

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -19,6 +18,7 @@ import ninebark.metadata.Garbage;
 import ninebark.metadata.GarbageId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.Tombstone;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Stripes;
@@ -122,7 +122,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   private final Index index;
   private final Stripes stripes;
   private final EarlyErasure early;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final GarbageCollectionConfig config;
   private final LongConsumer gcWatermarkRaised;
   private final Counter garbageStripes;
@@ -164,7 +164,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       Index index,
       Stripes stripes,
       EarlyErasure early,
-      InstantSource clock,
+      StoreClock clock,
       GarbageCollectionConfig config,
       LongConsumer gcWatermarkRaised,
       MeterRegistry meters) {
@@ -251,7 +251,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
    * @return the number of erased stripes
    */
   public long eraseGarbage() throws IOException {
-    long due = clock.millis() - config.grace().toMillis();
+    long due = clock.ago(config.grace()).toEpochMilli();
     long before = Math.min(due, hold.sinceMillis());
     var partitions = index.partitions();
     var counts = new LongAdder();
@@ -386,14 +386,14 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
   /** Finishes what gateways left that ended during a rename between partitions of the index. */
   private long finishTransfers() throws IOException {
-    index.finishTransfers(clock.millis() - TRANSFER_AGE.toMillis());
+    index.finishTransfers(clock.ago(TRANSFER_AGE).toEpochMilli());
     return 0;
   }
 
   /** Deletes old tombstones. That reads all of them, so it is done once a day. */
   long deleteTombstones() throws IOException {
-    var now = clock.instant();
-    if (now.isAfter(tombstonesDeleted.plus(Duration.ofDays(1)))) {
+    var now = clock.earliest();
+    if (Duration.between(tombstonesDeleted, now).abs().compareTo(Duration.ofDays(1)) > 0) {
       long before = now.minus(Tombstone.KEPT_FOR).toEpochMilli();
       for (var partition : index.partitions()) {
         var after = Optional.<Tombstone.Position>empty();
@@ -410,7 +410,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   long deleteCompletedUploads() throws IOException {
     var forget =
         new Command.ForgetCompletedUploads(
-            clock.millis() - COMPLETED_UPLOAD_AGE.toMillis(), COMPLETED_BATCH);
+            clock.ago(COMPLETED_UPLOAD_AGE).toEpochMilli(), COMPLETED_BATCH);
     for (var partition : index.partitions()) {
       boolean isFinished = false;
       while (!isFinished && !Thread.currentThread().isInterrupted()) {
@@ -442,7 +442,8 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
   /** Forbids the commit of stripes older than the orphan age. */
   long raiseGcWatermark() throws IOException {
-    index.submit(new Command.RaiseGcWatermark(clock.millis() - config.orphanAge().toMillis()));
+    index.submit(
+        new Command.RaiseGcWatermark(clock.earliest().minus(config.orphanAge()).toEpochMilli()));
     // Another process may have raised it further.
     gcWatermarkRaised.accept(index.query(new Query.ReadGcWatermark()));
     return 0;

@@ -26,6 +26,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reencoding.Counts;
 import ninebark.metadata.Reencoding.Stage;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
@@ -187,7 +188,10 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
   }
 
   private Optional<Reencoding> last(String storageClass) throws IOException {
-    return status().stream().filter(run -> run.storageClass().equals(storageClass)).findFirst();
+    return status().stream()
+        .filter(run -> run.storageClass().equals(storageClass))
+        .filter(run -> !StoreTime.isInFuture(run.started(), clock.instant()))
+        .findFirst();
   }
 
   private static boolean isComplete(Reencoding run) {

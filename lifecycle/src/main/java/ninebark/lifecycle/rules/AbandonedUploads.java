@@ -3,7 +3,6 @@ package ninebark.lifecycle.rules;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +16,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.PartInfo;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.Upload;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -64,7 +64,7 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
   private final Duration abandonedAfter;
   private final Optional<Duration> abortedAfter;
   private final Duration interval;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final BackgroundLoop loop;
 
   /** Set before the worker thread starts. */
@@ -78,7 +78,7 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
    *     never
    */
   public AbandonedUploads(
-      Index index, Duration day, Optional<Duration> abortedAfter, InstantSource clock) {
+      Index index, Duration day, Optional<Duration> abortedAfter, StoreClock clock) {
     this.index = index;
     this.abortedAfter = abortedAfter;
     this.clock = clock;
@@ -125,7 +125,7 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
         for (var page = walk.next(); !page.isEmpty(); page = walk.next()) {
           for (var upload : page) {
             var found = examine(bucket, upload, now);
-            if (found.isPresent() && !abortIfDue(bucket, upload, found.get(), now, mayAbort)) {
+            if (found.isPresent() && !abortIfDue(bucket, upload, found.get(), mayAbort)) {
               sum = sum.plus(new Query.Count(1, found.get().bytes));
               largest.add(found.get());
               if (largest.size() > MAX_LISTED) {
@@ -174,8 +174,8 @@ public final class AbandonedUploads implements Worker.Owner, AutoCloseable {
 
   /** Returns true if the upload was aborted. */
   private boolean abortIfDue(
-      Bucket bucket, Upload upload, Abandoned found, Instant now, BooleanSupplier mayAbort)
-      throws IOException {
+      Bucket bucket, Upload upload, Abandoned found, BooleanSupplier mayAbort) throws IOException {
+    var now = clock.time().earliestFor(found.lastActive);
     boolean isDue =
         abortedAfter.filter(age -> !found.lastActive.plus(age).isAfter(now)).isPresent();
     if (!isDue || bucket.isHeld() || !mayAbort.getAsBoolean()) {

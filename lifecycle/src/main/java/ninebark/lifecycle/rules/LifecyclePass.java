@@ -22,6 +22,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReplicationBacklog;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.Tag;
 import ninebark.metadata.Upload;
 import ninebark.metadata.lifecycle.DueAction;
@@ -130,7 +131,7 @@ final class LifecyclePass {
   }
 
   /** Examines the next page and executes its due actions. */
-  Step step(Instant now) throws IOException {
+  Step step(StoreTime time) throws IOException {
     return switch (progress.stage()) {
       case Stage.Versions(var behind) -> {
         if (versions.isEmpty()) {
@@ -144,7 +145,7 @@ final class LifecyclePass {
           saveProgress(0, List.of(), new Stage.Uploads(Optional.empty()));
           yield new Step.Examined(0, List.of());
         }
-        var outcomes = execute(dueVersions(page, now));
+        var outcomes = execute(dueVersions(page, time));
         saveProgress(page.size(), outcomes, new Stage.Versions(versions.get().lastKey()));
         yield new Step.Examined(page.size(), outcomes);
       }
@@ -157,10 +158,10 @@ final class LifecyclePass {
         }
         var page = uploads.get().next();
         if (page.isEmpty()) {
-          saveProgress(0, List.of(), new Stage.Finished(now));
+          saveProgress(0, List.of(), new Stage.Finished(time.earliest()));
           yield new Step.Finished();
         }
-        var outcomes = execute(dueUploads(page, now));
+        var outcomes = execute(dueUploads(page, time));
         saveProgress(page.size(), outcomes, new Stage.Uploads(uploads.get().lastKey()));
         yield new Step.Examined(page.size(), outcomes);
       }
@@ -188,12 +189,12 @@ final class LifecyclePass {
         implements Task {}
   }
 
-  private List<Task> dueVersions(List<LifecycleCandidate> page, Instant now) throws IOException {
+  private List<Task> dueVersions(List<LifecycleCandidate> page, StoreTime time) throws IOException {
     var backlog = ReplicationBacklog.read(index, bucket, ChangeFeed::isReplication);
     var tasks = new ArrayList<Task>();
     var classes = transitions.classOrder();
     for (var version : page) {
-      switch (rules.evaluate(version, classes, config.day(), now)) {
+      switch (rules.evaluate(version, classes, config.day(), timeFor(version, time))) {
         case LifecycleDecision.Keep(var _) -> {}
         case LifecycleDecision.Act(var due) -> {
           var name = new Query.VersionName(version.key(), version.version());
@@ -206,9 +207,18 @@ final class LifecyclePass {
     return tasks;
   }
 
-  private List<Task> dueUploads(List<Upload> page, Instant now) {
+  /** Rules count the age of a noncurrent version from the date of its successor. */
+  private static Instant timeFor(LifecycleCandidate version, StoreTime time) {
+    return time.earliestFor(
+        version.status() instanceof LifecycleCandidate.Status.Noncurrent(var since, var _)
+            ? since
+            : version.created());
+  }
+
+  private List<Task> dueUploads(List<Upload> page, StoreTime time) {
     var tasks = new ArrayList<Task>();
     for (var upload : page) {
+      var now = time.earliestFor(upload.initiated());
       switch (rules.evaluate(upload.key(), upload.initiated(), config.day(), now)) {
         case LifecycleDecision.Keep(var _) -> {}
         case LifecycleDecision.Act(var due) ->

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +27,8 @@ import ninebark.metadata.LifecycleProgress.Stage;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.lifecycle.DayLength;
 import ninebark.metadata.lifecycle.ExecutedAction;
@@ -61,7 +62,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
   private final Index index;
   private final RuleSource source;
   private final TransitionWorker transitions;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final LifecycleConfig config;
   private final DayLength day;
   private final MeterRegistry meters;
@@ -82,7 +83,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
       Index index,
       RuleSource source,
       TransitionWorker transitions,
-      InstantSource clock,
+      StoreClock clock,
       LifecycleConfig config,
       MeterRegistry meters) {
     this.index = index;
@@ -147,7 +148,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
 
   private double overdueSeconds() {
     return waitingSince
-        .map(since -> Math.max(0, Duration.between(since, clock.instant()).toMillis() / 1000.0))
+        .map(since -> Math.max(0, Duration.between(since, clock.earliest()).toMillis() / 1000.0))
         .orElse(0.0);
   }
 
@@ -235,7 +236,7 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
     }
     for (int page = 0; page < config.internal().pagesPerTurn(); page++) {
       long startedNanos = System.nanoTime();
-      switch (pass.get().step(clock.instant())) {
+      switch (pass.get().step(clock.time())) {
         case LifecyclePass.Step.Finished() -> {
           passes.remove(bucket.id());
           return false;
@@ -263,11 +264,12 @@ public final class LifecycleWorker implements Worker.Owner, AutoCloseable {
     if (running.isPresent() && running.get().bucket().epoch() == bucket.epoch()) {
       return running;
     }
-    var now = clock.instant();
+    var now = clock.earliest();
     var lastProgress =
         index
             .query(new Query.FindLifecycleProgress(bucket.id()))
-            .filter(progress -> progress.epoch() == bucket.epoch());
+            .filter(progress -> progress.epoch() == bucket.epoch())
+            .filter(progress -> !StoreTime.isInFuture(progress.started(), now));
     if (lastProgress.isPresent()
         && lastProgress.get().stage() instanceof Stage.Finished
         && day.dayOf(lastProgress.get().started()) >= day.dayOf(now)) {

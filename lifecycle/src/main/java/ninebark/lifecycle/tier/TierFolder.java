@@ -227,7 +227,7 @@ final class TierFolder implements AutoCloseable {
 
               @Override
               public boolean takes(ObjectLock lock) {
-                return tier.takes(lock, tiers.clock.instant());
+                return tier.takes(lock, tiers.clock.earliest());
               }
 
               @Override
@@ -293,7 +293,7 @@ final class TierFolder implements AutoCloseable {
                 && FolderClaim.newestEpoch(provider) == tier.epoch()
                 && isConfirmed(),
         transcript,
-        tiers.clock.instant());
+        tiers.clock.time());
   }
 
   /**
@@ -373,7 +373,9 @@ final class TierFolder implements AutoCloseable {
 
   private boolean isDelayed() {
     return mayBeCopy.getAsBoolean()
-        && tier.changed().plus(TierWorker.DELETION_DELAY).isAfter(tiers.clock.instant());
+        && tier.changed()
+            .plus(TierWorker.DELETION_DELAY)
+            .isAfter(tiers.clock.time().earliestFor(tier.changed()));
   }
 
   /** Deletes a version of one of the archive's names, or returns it if it has to stay for now. */

@@ -3,7 +3,6 @@ package ninebark.lifecycle.tier;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
@@ -20,6 +19,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
@@ -36,7 +36,7 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
   final Index index;
   final DataCipher cipher;
   final Provider.Connector providers;
-  final InstantSource clock;
+  final StoreClock clock;
   private final Counter readBytes;
   private final Map<String, TierReader> readers = new ConcurrentHashMap<>();
 
@@ -52,7 +52,7 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
       Index index,
       DataCipher cipher,
       Provider.Connector providers,
-      InstantSource clock,
+      StoreClock clock,
       MeterRegistry meters) {
     this.index = index;
     this.cipher = cipher;
@@ -152,7 +152,7 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
 
   @Override
   public boolean takes(String storageClass, ObjectLock lock) {
-    return find(storageClass).filter(tier -> tier.takes(lock, clock.instant())).isPresent();
+    return find(storageClass).filter(tier -> tier.takes(lock, clock.earliest())).isPresent();
   }
 
   @Override

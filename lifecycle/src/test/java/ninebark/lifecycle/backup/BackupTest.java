@@ -39,6 +39,7 @@ import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.VersionListing;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
@@ -171,7 +172,9 @@ class BackupTest {
 
   private Transcript.Page check() throws IOException {
     var transcript = new Transcript();
-    new BackupCheck(provider, state, plan, () -> isKeySaved, transcript, now).run(true);
+    new BackupCheck(
+            provider, state, plan, () -> isKeySaved, transcript, StoreTime.at(now.toEpochMilli()))
+        .run(true);
     return transcript.page(0);
   }
 
@@ -458,11 +461,37 @@ class BackupTest {
   }
 
   @Test
+  void a_clock_that_runs_fast_prunes_nothing_before_the_time_of_the_store() throws Exception {
+    put("salaries", "old");
+    var first = backUp();
+    var time = StoreTime.at(now.toEpochMilli());
+    put("salaries", "new");
+    while (now.isBefore(first.plus(plan.keep()).plus(Duration.ofHours(6)))) {
+      now = now.plus(Duration.ofMinutes(110));
+      backUp();
+    }
+    var transcript = new Transcript();
+    new BackupCheck(
+            provider, state, plan, () -> true, transcript, time.advancedTo(0, now.toEpochMilli()))
+        .run(true);
+    assertRestores(first, Map.of("salaries", "old"));
+    assertClean(check());
+    assertThat(state.checked(plan).orElseThrow().oldest()).isAfter(first);
+  }
+
+  @Test
   void a_tier_is_due_for_a_check_after_the_clock_is_set_back() throws Exception {
     var tier = new PartialBackup(source().ofTier("COLD"), cipher, plan.access(), provider, KEEP);
     var _ = tier.write(now);
     var ahead = now.plus(Duration.ofDays(400));
-    tier.check(false, Duration.ZERO, Duration.ZERO, true, () -> true, new Transcript(), ahead);
+    tier.check(
+        false,
+        Duration.ZERO,
+        Duration.ZERO,
+        true,
+        () -> true,
+        new Transcript(),
+        StoreTime.at(ahead.toEpochMilli()));
     assertThat(PartialBackup.isCheckDue(store.index(), cipher, "COLD", plan.access(), ahead))
         .isFalse();
     assertThat(PartialBackup.isCheckDue(store.index(), cipher, "COLD", plan.access(), now))

@@ -33,6 +33,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.HeldBucket;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.Versioning;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.RootKeys;
@@ -861,7 +862,13 @@ class BackupTrustTest {
         };
     var transcript = new Transcript();
     var check =
-        new BackupCheck(provider, store.state, store.plan, () -> true, transcript, store.now);
+        new BackupCheck(
+            provider,
+            store.state,
+            store.plan,
+            () -> true,
+            transcript,
+            StoreTime.at(store.now.toEpochMilli()));
     check.setClock(time::get);
 
     try {
@@ -908,7 +915,13 @@ class BackupTrustTest {
       store.now = store.now.plus(Duration.ofDays(1));
       var transcript = new Transcript();
       var check =
-          new BackupCheck(provider, store.state, store.plan, () -> true, transcript, store.now);
+          new BackupCheck(
+              provider,
+              store.state,
+              store.plan,
+              () -> true,
+              transcript,
+              StoreTime.at(store.now.toEpochMilli()));
       check.setDailyLockCount(dailyCount);
       check.run(false);
       assertClean(transcript.page(0));

@@ -29,6 +29,7 @@ import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.Versioning;
@@ -235,7 +236,8 @@ final class SmallStore {
 
   Transcript.Page check() throws IOException {
     var transcript = new Transcript();
-    new BackupCheck(provider, state, plan, () -> true, transcript, now).run(true);
+    new BackupCheck(provider, state, plan, () -> true, transcript, StoreTime.at(now.toEpochMilli()))
+        .run(true);
     return transcript.page(0);
   }
 

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -26,6 +25,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.MemoryIndex;
@@ -54,7 +54,7 @@ class GarbageCollectorTest {
       new GarbageCollectionConfig(Duration.ofMinutes(15), Duration.ofDays(1));
 
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-  private final InstantSource clock = () -> now;
+  private final StoreClock clock = () -> now;
   private final MemoryIndex index = new MemoryIndex(clock);
   private int listingsFromStartCount;
   private final ForwardingIndex counting =

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.AccountId;
@@ -17,6 +16,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.MemoryIndex;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class AbandonedUploadsTest {
   private static final Duration DAY = Duration.ofDays(1);
 
   private Instant now = Instant.parse("2030-01-01T00:00:00Z");
-  private final InstantSource clock = () -> now;
+  private final StoreClock clock = () -> now;
   private final MemoryIndex index = new MemoryIndex(clock);
   private int uploadCount;
 

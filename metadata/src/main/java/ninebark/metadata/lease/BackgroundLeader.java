@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
@@ -40,6 +41,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   private final UUID self = UUID.randomUUID();
   private final Index index;
   private final Duration lease;
+  private final BooleanSupplier mayLead;
   private final LongConsumer gcWatermark;
   private final BackgroundLoop loop;
 
@@ -47,9 +49,14 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   private volatile long heldUntilNanos = System.nanoTime();
 
   private BackgroundLeader(
-      Index index, Duration lease, LongConsumer gcWatermark, MeterRegistry meters) {
+      Index index,
+      Duration lease,
+      BooleanSupplier mayLead,
+      LongConsumer gcWatermark,
+      MeterRegistry meters) {
     this.index = index;
     this.lease = lease;
+    this.mayLead = mayLead;
     this.gcWatermark = gcWatermark;
     Gauge.builder(
             "ninebark.background.leader",
@@ -62,10 +69,17 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
     loop = new BackgroundLoop("background lease", Cost.CONSTANT, renewalInterval(), this::runOnce);
   }
 
-  /** Starts to request the lease. The receiver gets the current GC watermark repeatedly. */
+  /**
+   * Starts to request the lease whenever this process may lead. The receiver gets the current GC
+   * watermark repeatedly.
+   */
   public static BackgroundLeader start(
-      Index index, Duration lease, LongConsumer gcWatermark, MeterRegistry meters) {
-    var backgroundLeader = new BackgroundLeader(index, lease, gcWatermark, meters);
+      Index index,
+      Duration lease,
+      BooleanSupplier mayLead,
+      LongConsumer gcWatermark,
+      MeterRegistry meters) {
+    var backgroundLeader = new BackgroundLeader(index, lease, mayLead, gcWatermark, meters);
     backgroundLeader.loop.start();
     return backgroundLeader;
   }
@@ -76,7 +90,11 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
 
   private Duration runOnce() {
     try {
-      renew();
+      if (mayLead.getAsBoolean()) {
+        renew();
+      } else {
+        release();
+      }
       gcWatermark.accept(index.query(new Query.ReadGcWatermark()));
     } catch (IOException offline) {
       // The lease expires by itself, and the gateway reports that the index is offline.
@@ -119,6 +137,10 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   @Override
   public void close() throws IOException {
     loop.close();
+    release();
+  }
+
+  private void release() throws IOException {
     if (isHeld()) {
       heldUntilNanos = System.nanoTime();
       index.submit(new Command.AcquireLease(self, 0));

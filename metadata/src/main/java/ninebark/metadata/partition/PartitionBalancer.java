@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Partition;
@@ -27,11 +28,20 @@ public final class PartitionBalancer {
   private final Index index;
   private final UUID first;
   private final Groups groups;
+  private final Predicate<String> mayLead;
 
   /**
    * @param first group of the root partition
    */
   public PartitionBalancer(Index index, UUID first, Groups groups) {
+    this(index, first, groups, _ -> true);
+  }
+
+  /**
+   * @param mayLead returns false for a server that would give its leadership away again
+   */
+  public PartitionBalancer(Index index, UUID first, Groups groups, Predicate<String> mayLead) {
+    this.mayLead = mayLead;
     this.index = index;
     this.first = first;
     this.groups = groups;
@@ -111,7 +121,8 @@ public final class PartitionBalancer {
     if (moved.isPresent() || !members.stream().allMatch(PartitionUse.Members::isComplete)) {
       return moved;
     }
-    var successor = PartitionPlacement.nextLeader(members);
+    var successor =
+        PartitionPlacement.nextLeader(members).filter(next -> mayLead.test(next.replica()));
     if (successor.isEmpty()) {
       return Optional.empty();
     }

@@ -24,6 +24,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.CommandFailedException;
 import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.rows.CommandFormat;
@@ -53,7 +54,7 @@ final class CommandBatcher implements AutoCloseable {
   private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final IndexLimits config;
-  private final InstantSource clock;
+  private final StoreClock clock;
   private final LongSupplier nanoTime;
   private final UUID submitter;
   private final Function<byte[], CompletableFuture<EntryOutcome>> propose;
@@ -83,7 +84,7 @@ final class CommandBatcher implements AutoCloseable {
       Function<byte[], CompletableFuture<EntryOutcome>> propose,
       IndexMetrics metrics) {
     this.config = config;
-    this.clock = clock;
+    this.clock = StoreClock.of(clock);
     this.nanoTime = nanoTime;
     this.submitter = submitter;
     this.propose = propose;
@@ -327,7 +328,7 @@ final class CommandBatcher implements AutoCloseable {
     }
     long sequence = ++lastSequence;
     long watermark = inFlight.isEmpty() ? sequence - 1 : inFlight.firstKey() - 1;
-    var envelope = new Envelope(submitter, sequence, watermark, clock.millis());
+    var envelope = new Envelope(submitter, sequence, watermark, clock.stamp());
     var bytes =
         EntryFormat.encode(envelope, commands.stream().map(QueuedCommand::command).toList());
     metrics.packed(commands.size(), bytes.length);

@@ -252,6 +252,8 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.ChangeClusterMap _,
           Command.RaiseGcWatermark _,
           Command.CloseGroups _,
+          Command.RecordTime _,
+          Command.ConfirmDate _,
           Command.RaiseFeatureLevel _,
           Command.AcquireLease _,
           Command.RemoveGarbage _,

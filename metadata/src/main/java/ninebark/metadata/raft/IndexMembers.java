@@ -3,17 +3,17 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.Query;
@@ -151,6 +151,19 @@ public final class IndexMembers implements AutoCloseable {
     return List.copyOf(servers);
   }
 
+  /** Reads the wall clocks of the members, and of these further servers, which may not vote. */
+  public ClockReadings readClocks(List<IndexPeer> listed) throws IOException {
+    var voters = leaderInfo(MAX_SILENCE).getGroup().getPeers();
+    var addresses = new HashMap<String, String>();
+    listed.forEach(peer -> addresses.put(peer.id(), peer.address()));
+    for (var voter : voters) {
+      // A replaced replica may still be listed with the address of its successor.
+      addresses.values().remove(voter.getAddress());
+      addresses.put(voter.getId().toString(), voter.getAddress());
+    }
+    return new ClockReadings(ClockPoll.read(client.connections(), addresses), voters.size());
+  }
+
   /** Returns the AZ of a replica; "?" if it was added after this process read its configuration. */
   String configuredAz(String id) {
     return configured.peers().stream()
@@ -218,9 +231,9 @@ public final class IndexMembers implements AutoCloseable {
    *
    * @return its log index, which follows everything that was committed before this call
    */
-  long commitNoOp(InstantSource clock) throws IOException {
+  long commitNoOp() throws IOException {
     var info = leaderInfo(BUSY_TIMEOUT);
-    return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()), clock);
+    return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()));
   }
 
   /**
@@ -233,8 +246,8 @@ public final class IndexMembers implements AutoCloseable {
   record Standing(boolean isMember, long term, long logIndex) {}
 
   /** Reads the standing of a replica that does not run. A majority of the others must run. */
-  Standing standing(String replica, InstantSource clock) throws IOException {
-    long logIndex = commitNoOp(clock);
+  Standing standing(String replica) throws IOException {
+    long logIndex = commitNoOp();
     var info = leaderInfo(BUSY_TIMEOUT);
     if (committed(info, info.getServerId()) < logIndex) {
       throw new IOException("replica " + info.getServerId() + " is an outdated leader");
@@ -342,8 +355,7 @@ public final class IndexMembers implements AutoCloseable {
         if (needsEntry) {
           // The leader learns how far a replica is only when the replica acknowledges a new entry.
           // So it would wait for ever for a replica that has the whole log from a failed attempt.
-          // The clock of the index only moves forward, so an entry dated 1970 does not change it.
-          var _ = commitNoOp(InstantSource.fixed(Instant.EPOCH));
+          var _ = commitNoOp();
           needsEntry = false;
         }
         var leader = leaderInfo(BUSY_TIMEOUT).getServerId();

@@ -36,7 +36,7 @@ record IndexServer(ReplicaMembership configured, RaftIndex root, ReplicaOptions 
   /** Asks the members of a partition about this server's replica, which must not run. */
   IndexMembers.Standing standing(UUID group) throws IOException {
     try (var members = connect(group)) {
-      return members.standing(id(), options.clock());
+      return members.standing(id());
     }
   }
 

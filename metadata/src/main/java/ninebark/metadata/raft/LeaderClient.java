@@ -2,7 +2,6 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -196,10 +195,9 @@ final class LeaderClient implements AutoCloseable {
     return servers.get();
   }
 
-  /** Returns the log index of a new no-op entry. */
-  long commitNoOp(RaftPeerId leader, List<RaftPeer> members, InstantSource clock)
-      throws IOException {
-    var envelope = new EntryFormat.Envelope(UUID.randomUUID(), 1, 0, clock.millis());
+  /** Returns the log index of a new no-op entry, which leaves the time as it is. */
+  long commitNoOp(RaftPeerId leader, List<RaftPeer> members) throws IOException {
+    var envelope = new EntryFormat.Envelope(UUID.randomUUID(), 1, 0, 0);
     try (var client = clientOf(leader, members, CONNECT_TIMEOUT)) {
       var reply = client.io().send(message(EntryFormat.encode(envelope, List.of())));
       var _ = content(reply);

@@ -233,18 +233,8 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   /** Lets a member lead that stays in the group; returns false if none is up to date. */
   private boolean handOver(RaftIndex leader) throws IOException {
-    var members = leader.groupMembers();
-    for (var other : leader.bounds().own().orElseThrow().replicas()) {
-      var id = other.id();
-      if (!id.equals(server.id())
-          && members.all().contains(id)
-          && members.responsive().contains(id)
-          && !members.lagging().contains(id)) {
-        leader.members().transferLeadership(id);
-        return true;
-      }
-    }
-    return false;
+    var staying = leader.bounds().own().orElseThrow().replicas();
+    return leader.handOver(staying.stream().map(Partition.Replica::id).toList());
   }
 
   /** Opens the replica without its files, if the others can do without them. */
@@ -262,7 +252,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       }
       if (index.isEmpty() && !IndexFolder.hasLog(path)) {
         // It may have lost its hard state, too.
-        standing = Optional.of(members.standing(server.id(), server.options().clock()));
+        standing = Optional.of(members.standing(server.id()));
       }
     } catch (IOException failure) {
       throw new IOException(

@@ -23,6 +23,7 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
@@ -461,6 +462,9 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       case Query.ReadReplicaAz own ->
           QueryResponseFormat.encode(
               own, new Response.Success<>(members().configuredAz(folder.replica())));
+      case Query.ReadReplicaClock own ->
+          QueryResponseFormat.encode(
+              own, new Response.Success<>(StoreClock.of(options.clock()).machine().millis()));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
       case Query.OfRoot<?> _, Query.OfKey<?> _, Query.OfRange<?> _, Query.OfAllPartitions<?> _ ->
           asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
@@ -542,6 +546,21 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     members().restartElection();
   }
 
+  /** Lets the first of these members that is up to date lead; returns false if none is. */
+  boolean handOver(List<String> successors) throws IOException {
+    var group = groupMembers();
+    for (var id : successors) {
+      if (!id.equals(folder.replica())
+          && group.all().contains(id)
+          && group.responsive().contains(id)
+          && !group.lagging().contains(id)) {
+        members().transferLeadership(id);
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the replica that leads this partition, as far as this replica knows. */
   Optional<String> leader() {
     return replica.leader();
@@ -588,7 +607,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return role instanceof RootPartition root ? Optional.of(root.partitions()) : Optional.empty();
   }
 
-  private List<RaftIndex> dataPartitions() {
+  List<RaftIndex> dataPartitions() {
     return otherPartitions().map(Partitions::running).orElse(List.of());
   }
 
@@ -597,8 +616,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    */
   void awaitCaughtUp() throws IOException {
     long now = System.nanoTime();
-    rows.awaitApplied(
-        members().commitNoOp(options.clock()), now + options.limits().submitTimeout().toNanos());
+    rows.awaitApplied(members().commitNoOp(), now + options.limits().submitTimeout().toNanos());
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -149,7 +150,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   private static RaftIndex openReplica(Opening opening) throws IOException {
     if (opening.replicaMembership instanceof ReplicaMembership.JoiningMember joining
         && !IndexFolder.hasLog(opening.path)) {
-      var standing = awaitStanding(joining, opening.options.clock());
+      var standing = awaitStanding(joining);
       try (var folder = IndexFolder.open(opening.path, joining.self(), joining.groupId())) {
         ReplicaResync.join(folder, standing, false);
       }
@@ -182,13 +183,13 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     return opening.open(true);
   }
 
-  private static IndexMembers.Standing awaitStanding(
-      ReplicaMembership.JoiningMember joining, InstantSource clock) throws IOException {
+  private static IndexMembers.Standing awaitStanding(ReplicaMembership.JoiningMember joining)
+      throws IOException {
     var deadline = Deadline.after(OTHERS_TIMEOUT);
     try (var members = members(joining)) {
       while (true) {
         try {
-          return members.standing(joining.self(), clock);
+          return members.standing(joining.self());
         } catch (IOException failure) {
           if (deadline.left().isZero()) {
             throw new IOException(
@@ -392,6 +393,18 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   @Override
   public List<IndexSnapshots.Source> others() {
     return withReplica(RaftIndex::others);
+  }
+
+  /** Lets any of these servers lead the partitions that this server leads. */
+  public void handOver(List<String> successors) throws IOException {
+    var root = replica;
+    var partitions = new ArrayList<>(root.dataPartitions());
+    partitions.add(root);
+    for (var partition : partitions) {
+      if (partition.isLeader()) {
+        var _ = partition.handOver(successors);
+      }
+    }
   }
 
   /** Returns the servers of the index. Does not block: event loops call it. */

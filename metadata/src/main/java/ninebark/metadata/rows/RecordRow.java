@@ -9,6 +9,7 @@ import ninebark.metadata.LifecycleProgress;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Report;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.Tombstone;
 import ninebark.metadata.Transfer;
 import ninebark.storagenode.ClusterMap;
@@ -52,6 +53,8 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
 
   /** A report of one process to all others. */
   public static final RecordRow<Report> REPORT = of("report", 'Q', Report.class);
+
+  public static final RecordRow<StoreTime> TIME = of("store time", 'Y', StoreTime.class);
 
   public static final RecordRow<Tombstone> TOMBSTONE = of("tombstone", 'Z', Tombstone.class);
 

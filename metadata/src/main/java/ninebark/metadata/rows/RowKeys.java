@@ -26,6 +26,7 @@ import ninebark.storagenode.StripeId;
  * <pre>
  * family     key
  * SYSTEM     "applied"                                      written by the row store, not by commands
+ *            "store-time"                                   the time of the store
  *            "state" | "map" | "lease" | "level"
  *            "map-epochs"                                   epochs of the current cluster map and of "map"
  *            "map-change" epoch(8)                          the change that led to this epoch
@@ -87,6 +88,7 @@ public final class RowKeys {
 
   public static final byte[] APPLIED = ascii("applied");
   public static final byte[] STATE = ascii("state");
+  public static final byte[] TIME = ascii("store-time");
   public static final byte[] FAILED = ascii("failed");
   public static final byte[] LEASE = ascii("lease");
   public static final byte[] LEVEL = ascii("level");

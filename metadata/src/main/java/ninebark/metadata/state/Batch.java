@@ -20,6 +20,8 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Requester;
+import ninebark.metadata.StoreClock;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RecordRow;
@@ -56,13 +58,23 @@ final class Batch {
   private boolean isMerge;
 
   /**
-   * @param timeMillis the submitter's clock, which the cluster clock follows
+   * @param timeMillis the date, which the cluster clock follows; 0 leaves it as it is
    */
   Batch(Draft draft, long timeMillis) {
     this.draft = draft;
     buckets = new HashMap<>();
     closedGroups = new ClosedGroupsRow(draft);
     state = IndexState.of(draft).at(timeMillis);
+  }
+
+  /** Creates the batch of a log entry, and advances the time by the entry's stamp. */
+  Batch(Draft draft, StoreClock.Stamp stamp) {
+    this(draft, stamp.time().isPresent() ? 0 : stamp.dateMillis());
+    if (stamp.time().isPresent()) {
+      var advanced = TimeRow.advance(draft, stamp.time().get(), bounds().own().isEmpty());
+      long date = advanced.map(StoreTime::dateMillis).orElse(stamp.dateMillis());
+      state = state.withClock(state.clock().following(date, advanced.isPresent()));
+    }
   }
 
   /** Creates a batch on top of another, for one command of the keyspace. */
@@ -183,8 +195,14 @@ final class Batch {
     return state.clock().hasJumpedRecently();
   }
 
+  /** Returns the date for new rows. Nothing may be destroyed by it; see {@link #time}. */
   Instant now() {
     return Instant.ofEpochMilli(clock());
+  }
+
+  /** Returns the store's time; before feature level 3, it is the date. */
+  StoreTime time() {
+    return TimeRow.read(draft).orElseGet(() -> StoreTime.at(clock()));
   }
 
   long gcWatermark() {

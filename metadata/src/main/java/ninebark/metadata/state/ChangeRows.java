@@ -492,7 +492,7 @@ final class ChangeRows {
         Math.min(
             positions.values().stream().mapToLong(each -> each).min().orElse(bounds.last()), most);
     if (isDeleted) {
-      var tooOld = batch.now().minus(KEPT_AFTER_DELETION);
+      var tooOld = batch.time().earliest().minus(KEPT_AFTER_DELETION);
       last = Math.max(last, lastOld(rows, bucket, bounds.removed(), most, tooOld));
     }
     long removed =

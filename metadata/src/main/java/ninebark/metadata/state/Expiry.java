@@ -81,7 +81,7 @@ final class Expiry {
   }
 
   private boolean isLocked(StoredVersion.ObjectVersion existing) {
-    return Locks.forbidsRemoval(existing.row().lock(), batch.now(), false);
+    return Locks.forbidsRemoval(existing.row(), batch, false);
   }
 
   private Reply.Expire removeExpiredDeleteMarker(VersionId version) {

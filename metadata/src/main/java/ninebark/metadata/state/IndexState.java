@@ -59,14 +59,12 @@ record IndexState(
 
   /** Returns the state after a command with this timestamp. */
   IndexState at(long timeMillis) {
+    return withClock(clock.advancedTo(timeMillis));
+  }
+
+  IndexState withClock(ClusterClock next) {
     return new IndexState(
-        clock.advancedTo(timeMillis),
-        gcWatermark,
-        lastBucket,
-        lastContent,
-        lastGarbage,
-        deletedBucketCount,
-        lastPartition);
+        next, gcWatermark, lastBucket, lastContent, lastGarbage, deletedBucketCount, lastPartition);
   }
 
   IndexState withGcWatermark(long createdMillis) {

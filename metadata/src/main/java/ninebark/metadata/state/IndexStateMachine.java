@@ -96,7 +96,7 @@ public final class IndexStateMachine {
 
   /** Applies all commands in one batch, which writes the rows that they share only once. */
   private Outcome applyTogether(Rows before) {
-    var batch = new Batch(new Draft(before), envelope.timeMillis());
+    var batch = new Batch(new Draft(before), envelope.stamp());
     var replies = apply(entry.commands(), batch);
     cleanUp(batch);
     return new Outcome.Evaluated(replies, finish(batch, replies), List.of());
@@ -123,7 +123,7 @@ public final class IndexStateMachine {
           return new Reply.Done();
         };
     var _ = attempt("clean-up", cleanUp, replies.size(), draft, failures);
-    draft.add(finish(new Batch(new Draft(draft), envelope.timeMillis()), replies));
+    draft.add(finish(new Batch(new Draft(draft), envelope.stamp()), replies));
     return new Outcome.Evaluated(replies, draft, failures);
   }
 
@@ -131,7 +131,7 @@ public final class IndexStateMachine {
   private Reply attempt(
       String name, Function<Batch, Reply> step, int position, Draft draft, List<Failure> failures) {
     try {
-      var batch = new Batch(new Draft(draft), envelope.timeMillis());
+      var batch = new Batch(new Draft(draft), envelope.stamp());
       var reply = step.apply(batch);
       batch.saveState();
       draft.add(batch.rows());

@@ -407,8 +407,7 @@ final class KeyspaceState {
       return new Reply.DeleteObject.NotFound();
     }
     if (object.isPresent()
-        && Locks.forbidsRemoval(
-            object.get().row().lock(), batch.now(), delete.bypassGovernance())) {
+        && Locks.forbidsRemoval(object.get().row(), batch, delete.bypassGovernance())) {
       return new Reply.DeleteObject.Locked();
     }
     stack.remove(existing.get());
@@ -697,7 +696,7 @@ final class KeyspaceState {
   private Reply.ChangeVersion setRetention(
       VersionStack stack, StoredVersion.ObjectVersion existing, Command.SetRetention set) {
     var lock = existing.row().lock();
-    if (Locks.forbidsChange(lock, set.retention(), batch.now(), set.bypassGovernance())) {
+    if (Locks.forbidsChange(existing.row(), set.retention(), batch, set.bypassGovernance())) {
       return new Reply.ChangeVersion.Locked();
     }
     var changed = new ObjectLock(set.retention(), lock.legalHold());
@@ -736,7 +735,7 @@ final class KeyspaceState {
     if (refusal.isPresent()) {
       return refusedChange(refusal.get());
     }
-    if (Locks.forbidsRemoval(existing.row().lock(), batch.now(), delete.bypassGovernance())) {
+    if (Locks.forbidsRemoval(existing.row(), batch, delete.bypassGovernance())) {
       return new Reply.ChangeVersion.Locked();
     }
     var before = existing.row().annotations();

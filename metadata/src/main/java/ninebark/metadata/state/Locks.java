@@ -7,8 +7,9 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Retention;
 import ninebark.metadata.Retention.Mode;
+import ninebark.metadata.rows.ObjectRow;
 
-/** Evaluates retention and legal holds at a moment of the cluster clock. */
+/** Evaluates retention and legal holds by the store's time. */
 final class Locks {
   private Locks() {}
 
@@ -34,19 +35,20 @@ final class Locks {
   }
 
   /** Returns true if the version may not be removed now. */
-  static boolean forbidsRemoval(ObjectLock lock, Instant now, boolean bypass) {
+  static boolean forbidsRemoval(ObjectRow version, Batch batch, boolean bypass) {
+    var lock = version.lock();
     if (lock.legalHold()) {
       return true;
     }
-    return active(lock.retention(), now)
+    return active(version, batch)
         .map(retention -> retention.mode() == Mode.COMPLIANCE || !bypass)
         .orElse(false);
   }
 
   /** Returns true if the current retention may not be replaced by the requested retention now. */
   static boolean forbidsChange(
-      ObjectLock lock, Optional<Retention> changed, Instant now, boolean bypass) {
-    var active = active(lock.retention(), now);
+      ObjectRow version, Optional<Retention> changed, Batch batch, boolean bypass) {
+    var active = active(version, batch);
     if (active.isEmpty()) {
       return false;
     }
@@ -61,7 +63,11 @@ final class Locks {
     return active.get().mode() == Mode.COMPLIANCE || !bypass;
   }
 
-  private static Optional<Retention> active(Optional<Retention> retention, Instant now) {
-    return retention.filter(each -> each.until().isAfter(now));
+  private static Optional<Retention> active(ObjectRow version, Batch batch) {
+    var dated = Instant.ofEpochMilli(version.modifiedMillis());
+    return version
+        .lock()
+        .retention()
+        .filter(each -> each.until().isAfter(batch.time().earliestFor(dated)));
   }
 }

@@ -65,6 +65,7 @@ public record QueryEvaluator(Rows rows) {
           Query.CountGarbage _,
           Query.ReadGcWatermark _,
           Query.ReadClock _,
+          Query.ReadStoreTime _,
           Query.ReadFailedCommands _,
           Query.ReadFeatureLevel _ ->
           true;
@@ -207,11 +208,13 @@ public record QueryEvaluator(Rows rows) {
               query + ": must be handled by the replica, not by its rows");
       case Query.ReadLastBucket _ -> IndexState.of(rows).lastBucket();
       case Query.ReadClock clock -> IndexState.of(rows).clock();
+      case Query.ReadStoreTime _ -> TimeRow.read(rows);
       case Query.ReadFailedCommands _ -> IndexStateMachine.failedCommandsOf(rows);
       case Query.ReadFeatureLevel level -> RootState.featureLevelOf(rows);
       case Query.ReadReplicaFeatureLevel _,
           Query.ReadReplicaFreeSpace _,
           Query.ReadReplicaRoom _,
+          Query.ReadReplicaClock _,
           Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(
               query + ": must be handled by the replica, not by its rows");

@@ -18,6 +18,7 @@ import ninebark.metadata.Quota;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.SettingTimes;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.Versioning;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.LedgerRows;
@@ -94,6 +95,8 @@ final class RootState {
         rows.put(Family.SYSTEM, RowKeys.LEVEL, NumbersRow.encode(RowKeys.LEVEL, now));
         yield new Reply.Done();
       }
+      case Command.RecordTime() -> new Reply.Done();
+      case Command.ConfirmDate(var shown) -> TimeRow.confirm(rows, shown);
       case Command.AcquireLease(var holder, long millis) -> takeLease(holder, millis);
       case Command.ChangeIdentities change -> IdentityRows.change(rows, change);
       case Command.SaveReport(var report) ->
@@ -577,7 +580,13 @@ final class RootState {
   private void saveReencoding(Reencoding next) {
     var key = RowKeys.reencoding(next.storageClass());
     var known = rows.get(Family.SYSTEM, key).map(value -> RecordRow.REENCODING.decode(key, value));
-    boolean isNew = known.isEmpty() || next.started().isAfter(known.get().started());
+    boolean isNew =
+        known.isEmpty()
+            || next.started().isAfter(known.get().started())
+            // The known run was dated by clocks that were ahead.
+            || (featureLevelOf(rows) >= StoreTime.LEVEL
+                && StoreTime.isInFuture(known.get().started(), batch.now())
+                && !StoreTime.isInFuture(next.started(), batch.now()));
     if (isNew
         || (next.started().equals(known.get().started())
             && known.get().stage() == Reencoding.Stage.RUNNING)) {

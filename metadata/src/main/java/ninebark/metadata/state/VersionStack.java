@@ -138,7 +138,7 @@ final class VersionStack {
         .filter(
             object ->
                 bucket.documents().contains(DocumentName.MFA_DELETE)
-                    || Locks.forbidsRemoval(object.row().lock(), batch.now(), false))
+                    || Locks.forbidsRemoval(object.row(), batch, false))
         .isPresent();
   }
 

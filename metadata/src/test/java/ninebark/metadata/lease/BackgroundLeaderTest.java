@@ -32,10 +32,12 @@ class BackgroundLeaderTest {
     var lease = Duration.ofSeconds(3);
     try (var memory = new RocksMemory(16 << 20, 16 << 20);
         var index = index(memory)) {
-      var first = BackgroundLeader.start(index, lease, _ -> {}, new SimpleMeterRegistry());
+      var first =
+          BackgroundLeader.start(index, lease, () -> true, _ -> {}, new SimpleMeterRegistry());
       await(first::isHeld);
       try (var second =
-          BackgroundLeader.start(index, lease, gcWatermark::set, new SimpleMeterRegistry())) {
+          BackgroundLeader.start(
+              index, lease, () -> true, gcWatermark::set, new SimpleMeterRegistry())) {
         index.submit(new Command.RaiseGcWatermark(123));
         await(() -> gcWatermark.get() == 123);
         first.close();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
@@ -153,7 +152,7 @@ class InterruptedJoinTest {
     IndexMembers.Standing standing;
     try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
         var empty = IndexFolder.open(group.folderOf(JOINER), JOINER, founders.id())) {
-      standing = members.standing(JOINER, InstantSource.system());
+      standing = members.standing(JOINER);
       ReplicaResync.join(empty, standing, wasMemberBefore);
     }
     group.startJoining(JOINER);

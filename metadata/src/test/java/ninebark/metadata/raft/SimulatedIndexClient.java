@@ -47,13 +47,14 @@ public final class SimulatedIndexClient implements PartitionClient {
    *
    * @param others returns the leader of a further partition by its group
    */
-  public static Index partitioned(Leader first, Function<UUID, Leader> others) {
+  public static Index partitioned(
+      Leader first, Function<UUID, Leader> others, InstantSource clock) {
     return PartitionedIndex.start(
-        new SimulatedIndexClient(first),
-        next -> new SimulatedIndexClient(others.apply(next.group())));
+        new SimulatedIndexClient(first, clock),
+        next -> new SimulatedIndexClient(others.apply(next.group()), clock));
   }
 
-  public SimulatedIndexClient(Leader leader) {
+  public SimulatedIndexClient(Leader leader, InstantSource clock) {
     var metrics = new IndexMetrics(new SimpleMeterRegistry());
     var group = new IndexGroup(new UUID(1, 2), List.of(new IndexPeer("leader", "leader", 1, "az")));
     var client =
@@ -61,12 +62,7 @@ public final class SimulatedIndexClient implements PartitionClient {
             group, new IndexTransport.PlaintextOnLoopback(), UNUSED, new Connection(leader));
     batcher =
         new CommandBatcher(
-            limits,
-            InstantSource.system(),
-            System::nanoTime,
-            UUID.randomUUID(),
-            client::propose,
-            metrics);
+            limits, clock, System::nanoTime, UUID.randomUUID(), client::propose, metrics);
     queries = new QueryBatcher(client, metrics);
   }
 

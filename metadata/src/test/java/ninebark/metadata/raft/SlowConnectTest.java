@@ -79,8 +79,7 @@ class SlowConnectTest {
     var group = behindProxy(0);
     var leader = IndexGroup.raftPeer(group.peer("r1"));
     try (var client = LeaderClient.open(group, TestGroup.PLAINTEXT)) {
-      assertThat(client.commitNoOp(leader.getId(), List.of(leader), InstantSource.system()))
-          .isPositive();
+      assertThat(client.commitNoOp(leader.getId(), List.of(leader))).isPositive();
     }
   }
 

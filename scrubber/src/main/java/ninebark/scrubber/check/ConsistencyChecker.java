@@ -17,6 +17,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.ReferencePosition;
+import ninebark.metadata.StoreTime;
 import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckProgress.Position;
 import ninebark.scrubber.journal.CheckTally;
@@ -257,12 +258,17 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
         .orElse(Backlog.NONE);
   }
 
+  private boolean hasPassed(Duration time, Instant since) {
+    var now = clock.instant();
+    return !now.isBefore(since.plus(time)) || StoreTime.isInFuture(since, now);
+  }
+
   /** Checks the next page if a pass is due or running; returns how long to rest. */
   Duration runOnce() throws IOException, InterruptedException {
     noteEvents();
     var now = clock.instant();
-    boolean isDue = isRequested || !now.isBefore(progress.began().plus(config.checkInterval()));
-    boolean isActive = !control.isSuspended() && !now.isBefore(started.plus(config.startDelay()));
+    boolean isDue = isRequested || hasPassed(config.checkInterval(), progress.began());
+    boolean isActive = !control.isSuspended() && hasPassed(config.startDelay(), started);
     exchangeResult();
     if (isActive && activeSince.isEmpty()) {
       shared.takeOver(config.checkInterval()).ifPresent(this::continueFrom);
@@ -496,7 +502,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     return progress.position() instanceof Position.AtEnd
         && !progress.isDone()
         && !suspects.isEmpty()
-        && clock.instant().isBefore(suspectsDue);
+        && !hasPassed(config.startDelay(), suspectsDue.minus(config.startDelay()));
   }
 
   private void end() throws IOException {

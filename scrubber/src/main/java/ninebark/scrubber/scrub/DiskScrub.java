@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import ninebark.metadata.StoreTime;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.scrubber.journal.StripeLoss;
 import ninebark.scrubber.repair.RepairRequests;
@@ -253,7 +254,7 @@ final class DiskScrub implements Worker.Owner {
 
   private void waitForNextPass() throws InterruptedException {
     var left = Duration.between(clock.instant(), progress.began().plus(interval));
-    if (left.isPositive()) {
+    if (left.isPositive() && !StoreTime.isInFuture(progress.began(), clock.instant())) {
       control.await(left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
     } else {
       progress = progress.next(clock.instant());

@@ -9,6 +9,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import ninebark.metadata.IndexInspector;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.background.WorkerRounds;
@@ -93,6 +94,10 @@ public final class IndexScrub implements Worker.Owner, AutoCloseable {
     var due = clock.instant().plus(config.startDelay());
     var damageDue = clock.instant();
     while (!control.isClosed()) {
+      if (StoreTime.isInFuture(damageDue.minus(DAMAGE_INTERVAL), clock.instant())) {
+        due = clock.instant();
+        damageDue = due;
+      }
       boolean isRequested = control.starts() != startsSeen;
       boolean readsFoundDamage = index.hasFoundDamage() && !clock.instant().isBefore(damageDue);
       if (readsFoundDamage

@@ -263,11 +263,22 @@ enum FindingText {
       Level.WARNING,
       "{bucket photos} uses {95 %} of its quota{}",
       "delete objects, or raise the quota; see 'ninebark quota show'"),
-  CLOCK_JUMPED(
+  CLOCK_DIFFERS(
       Level.WARNING,
-      "the clock jumped ahead by {30 d}: as a precaution, all deletions that depend on age are"
-          + " suspended for an hour",
-      "if the store was not stopped for that long, correct the clock of this machine"),
+      "the clock of {c} is {365 d ahead of} the other machines, so the store ignores it, and that machine leads nothing",
+      "correct the clock of {c}; see 'ninebark clock status'"),
+  CLOCKS_BEHIND(
+      Level.WARNING,
+      "the clock is {30 d} behind the store's time, so locks and lifecycle rules wait for it",
+      "correct the clock, or run 'ninebark clock confirm' if it is right"),
+  CLOCKS_FAR_AHEAD(
+      Level.WARNING,
+      "the clock is {30 d} ahead of the store's time, after a downtime or a jump, so locks end and data expires that much later",
+      "correct the clock, or run 'ninebark clock confirm' if it is right"),
+  TIME_CATCHES_UP(
+      Level.OK,
+      "the store's time is catching up with a downtime or a jump of the clock, so locks end and data expires up to {2 h} late",
+      "no action is needed if the clock is right; 'ninebark clock confirm' ends the delay at once"),
   BELOW_GOAL(
       Level.OK,
       "the durability of {STANDARD} is {9.4} nines, below the goal of {11.0}",

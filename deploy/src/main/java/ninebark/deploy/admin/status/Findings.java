@@ -18,6 +18,7 @@ import ninebark.metadata.ChangeFeed;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.quota.QuotaUse;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
@@ -38,6 +39,12 @@ final class Findings {
 
   /** Tools that renew certificates do so weeks before, so this means that a renewal has failed. */
   private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
+
+  /** A shorter gap in the store's time is a restart, and needs no note. */
+  private static final Duration GAP_NOTE = Duration.ofMinutes(15);
+
+  /** A shorter gap may be a weekend without power, and closes by itself within a month. */
+  private static final Duration GAP_WARNING = Duration.ofDays(3);
 
   /** A worker fails for a short time whenever a disk or the index is unavailable. */
   private static final Duration WORKER_FAILING = Duration.ofMinutes(10);
@@ -336,9 +343,7 @@ final class Findings {
         .findFirst()
         .ifPresent(
             first -> report(FindingText.DELIVERY_REFUSED, first, others(trouble.refused().size())));
-    if (trouble.clockJump().isPositive()) {
-      report(FindingText.CLOCK_JUMPED, Amounts.span(trouble.clockJump()));
-    }
+    clocks(trouble.time());
     trouble
         .certificateExpiry()
         .map(expiry -> Duration.between(snapshot.at(), expiry))
@@ -390,6 +395,26 @@ final class Findings {
 
   private static String others(int failing) {
     return failing == 1 ? "" : "; " + Amounts.count(failing - 1, "other fails", "others fail");
+  }
+
+  private void clocks(Timekeeper.State state) {
+    state
+        .wrongClocks()
+        .forEach(
+            (machine, error) ->
+                report(
+                    FindingText.CLOCK_DIFFERS,
+                    machine,
+                    Amounts.span(error.abs()) + (error.isNegative() ? " behind" : " ahead of"),
+                    machine));
+    var gap = state.time().gap();
+    if (state.time().areClocksBehind()) {
+      report(FindingText.CLOCKS_BEHIND, Amounts.span(gap.abs()));
+    } else if (gap.compareTo(GAP_WARNING) > 0) {
+      report(FindingText.CLOCKS_FAR_AHEAD, Amounts.span(gap));
+    } else if (gap.compareTo(GAP_NOTE) > 0) {
+      report(FindingText.TIME_CATCHES_UP, Amounts.span(gap));
+    }
   }
 
   private void certificate(Duration left) {

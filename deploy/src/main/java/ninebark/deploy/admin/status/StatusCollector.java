@@ -33,7 +33,6 @@ import ninebark.lifecycle.backup.BackupStatus;
 import ninebark.lifecycle.rules.AbandonedUploads;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.tier.TierStatus;
-import ninebark.metadata.ClusterClock;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.DocumentName;
 import ninebark.metadata.FailedCommandMonitor;
@@ -45,6 +44,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.storagenode.ClusterMap;
@@ -134,6 +134,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<Optional<BackupStatus>> backup,
       Supplier<List<TierStatus>> tiers,
       Supplier<List<SiteStatus>> sites,
+      Supplier<Timekeeper.State> time,
       FailedCommandMonitor failedCommands,
       Workers workers) {}
 
@@ -144,10 +145,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   /** Results of the last queries to the index. */
   private record IndexState(
-      Replicas replicas,
-      Optional<Query.Count> garbage,
-      Optional<Reencoding> dailyReencoding,
-      Optional<ClusterClock> clock) {}
+      Replicas replicas, Optional<Query.Count> garbage, Optional<Reencoding> dailyReencoding) {}
 
   private final Sources sources;
   private final InstantSource clock;
@@ -180,7 +178,6 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             sources.replicas().isEmpty()
                 ? single(sources)
                 : new Replicas.Unavailable("not queried yet"),
-            Optional.empty(),
             Optional.empty(),
             Optional.empty());
     Gauge.builder(
@@ -253,8 +250,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         new IndexState(
             replicas(),
             query(new Query.CountGarbage()),
-            query(new Query.ListReencodings()).flatMap(Reencoding::automatic),
-            query(new Query.ReadClock()));
+            query(new Query.ListReencodings()).flatMap(Reencoding::automatic));
     var now = evaluate();
     newest = Optional.of(now);
     growth.add(clock.instant(), StatusView.used(now.snapshot()));
@@ -358,11 +354,6 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         : state.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns true if the time of the index is known and did not jump far ahead recently. */
-  public boolean isClockTrusted() {
-    return index.clock.filter(time -> time.suspiciousJump().isZero()).isPresent();
-  }
-
   /** Returns when the disks are full; empty if that is not soon. */
   Optional<Growth.Forecast> forecast(StatusEvaluation now) {
     var snapshot = now.snapshot();
@@ -440,14 +431,14 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),
-        trouble(known));
+        trouble());
   }
 
-  private StatusSnapshot.Trouble trouble(IndexState known) {
+  private StatusSnapshot.Trouble trouble() {
     return new StatusSnapshot.Trouble(
         sources.requestFailures().get(),
         sources.index().fullReason(),
-        known.clock.map(ClusterClock::suspiciousJump).orElse(Duration.ZERO),
+        sources.time().get(),
         sources.quotas().get(),
         sources.certificateExpiry().get(),
         sources.keys().get(),

@@ -19,8 +19,10 @@ import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -99,7 +101,7 @@ record StatusSnapshot(
   record Trouble(
       Optional<RequestFailures.Recent> requests,
       Optional<String> indexShortage,
-      Duration clockJump,
+      Timekeeper.State time,
       List<QuotaUse> quotas,
       Optional<Instant> certificateExpiry,
       KeyStatus keys,
@@ -120,7 +122,7 @@ record StatusSnapshot(
         new Trouble(
             Optional.empty(),
             Optional.empty(),
-            Duration.ZERO,
+            new Timekeeper.State(StoreTime.at(0), Map.of()),
             List.of(),
             Optional.empty(),
             KeyStatus.OK,

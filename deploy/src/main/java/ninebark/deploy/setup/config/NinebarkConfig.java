@@ -15,6 +15,7 @@ import ninebark.lifecycle.garbage.GarbageCollectionConfig;
 import ninebark.lifecycle.rules.LifecycleConfig;
 import ninebark.metadata.lifecycle.TieringConfig;
 import ninebark.metadata.snapshot.SnapshotConfig;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.rebalance.RebalanceConfig;
 import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.scrub.ScrubConfig;
@@ -293,5 +294,9 @@ public record NinebarkConfig(
         traces,
         classes,
         cluster);
+  }
+
+  public Timekeeper.Settings timekeeping() {
+    return new Timekeeper.Settings(garbageCollection.orphanAge(), disk.sleep());
   }
 }

@@ -32,9 +32,11 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Quota;
 import ninebark.metadata.SplitLimits;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
+import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.repair.Repairer;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
@@ -77,7 +79,7 @@ class StatusEvaluationTest {
   private static final class Troubles {
     private Optional<RequestFailures.Recent> requests = Optional.empty();
     private Optional<String> indexShortage = Optional.empty();
-    private Duration clockJump = Duration.ZERO;
+    private Timekeeper.State time = StatusSnapshot.Trouble.NONE.time();
     private List<QuotaUse> quotas = List.of();
     private Optional<Instant> certificateExpiry = Optional.empty();
     private KeyStatus keys = KeyStatus.OK;
@@ -95,7 +97,7 @@ class StatusEvaluationTest {
     return new StatusSnapshot.Trouble(
         all.requests,
         all.indexShortage,
-        all.clockJump,
+        all.time,
         all.quotas,
         all.certificateExpiry,
         all.keys,
@@ -523,7 +525,7 @@ class StatusEvaluationTest {
   }
 
   @Test
-  void failed_requests_a_full_index_and_a_clock_jump_are_reported() {
+  void failed_requests_and_a_full_index_are_reported() {
     trouble =
         only(
             all -> all.requests = Optional.of(new RequestFailures.Recent(3, "a table is damaged")));
@@ -532,8 +534,22 @@ class StatusEvaluationTest {
         .contains("a table");
     trouble = only(all -> all.indexShortage = Optional.of("no room"));
     assertThat(evaluated().headline()).isEqualTo("CRITICAL: nothing can be stored: no room");
-    trouble = only(all -> all.clockJump = Duration.ofDays(700));
-    assertThat(evaluated().headline()).contains("the clock jumped ahead by 700 d");
+  }
+
+  @Test
+  void wrong_clocks_are_warnings_and_the_gap_after_a_short_downtime_is_a_note() {
+    var time = StoreTime.at(0);
+    long day = Duration.ofDays(1).toMillis();
+    trouble = only(all -> all.time = new Timekeeper.State(time.advancedTo(0, 700 * day), Map.of()));
+    assertThat(evaluated().headline()).startsWith("WARNING: the clock is 700 d ahead");
+    trouble =
+        only(all -> all.time = new Timekeeper.State(time.advancedTo(0, -700 * day), Map.of()));
+    assertThat(evaluated().headline()).startsWith("WARNING: the clock is 700 d behind");
+    trouble = only(all -> all.time = new Timekeeper.State(time, Map.of("c", Duration.ofDays(-9))));
+    assertThat(evaluated().headline()).startsWith("WARNING: the clock of c is 9 d behind");
+    trouble = only(all -> all.time = new Timekeeper.State(time.advancedTo(0, day), Map.of()));
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+    assertThat(evaluated().findings().toString()).contains("is catching up");
   }
 
   @Test

@@ -5,7 +5,6 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -39,6 +38,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreClock;
 import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
 import org.slf4j.Logger;
@@ -74,7 +74,7 @@ public final class Identities
 
   private final SecretBox secrets;
   private final Copies copies;
-  private final InstantSource clock;
+  private final StoreClock clock;
 
   private final MfaCheck mfa;
   private final KeyUses keyUses = new KeyUses();
@@ -122,7 +122,7 @@ public final class Identities
   }
 
   private Identities(
-      Accounts configured, Index index, SecretBox secrets, Copies copies, InstantSource clock) {
+      Accounts configured, Index index, SecretBox secrets, Copies copies, StoreClock clock) {
     this.configured = configured;
     this.current = new Current(IdentitySnapshot.empty(configured.owner()));
     this.index = index;
@@ -139,13 +139,18 @@ public final class Identities
    * @throws IOException also if the secrets in the index are encrypted under another root key
    */
   public static Identities open(
-      Accounts configured, Index index, SecretBox secrets, Copies copies, InstantSource clock)
+      Accounts configured, Index index, SecretBox secrets, Copies copies, StoreClock clock)
       throws IOException {
     var identities = new Identities(configured, index, secrets, copies, clock);
     var _ = identities.refresh();
     identities.rootKeyRotation().publish();
     identities.createConfiguredAccounts();
     return identities;
+  }
+
+  /** Returns the clock by which identities are dated, and keys are destroyed. */
+  public StoreClock clock() {
+    return clock;
   }
 
   private void createConfiguredAccounts() throws IOException {
@@ -581,7 +586,7 @@ public final class Identities
 
   @Override
   public Optional<AccessKey> find(String accessKeyId, Optional<String> sessionToken) {
-    return find(accessKeyId, sessionToken, clock.instant());
+    return find(accessKeyId, sessionToken, clock.machine().instant());
   }
 
   /** Returns the current access keys and sessions, including those that expired after this time. */

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.RootKeys;
 
 /**
@@ -145,12 +146,13 @@ record RootKeyHistory(List<Version> versions) {
   }
 
   /** Returns the history without keys whose time for distribution has ended. */
-  RootKeyHistory withoutOldKeys(Instant now) {
+  RootKeyHistory withoutOldKeys(StoreTime time) {
     return new RootKeyHistory(
         versions.stream()
             .map(
                 version ->
-                    now.isBefore(version.created.plus(DISTRIBUTION_TIME))
+                    time.earliestFor(version.created)
+                            .isBefore(version.created.plus(DISTRIBUTION_TIME))
                         ? version
                         : new Version(version.fingerprint, version.created, ""))
             .toList());

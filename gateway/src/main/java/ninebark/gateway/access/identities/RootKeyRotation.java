@@ -1,7 +1,6 @@
 package ninebark.gateway.access.identities;
 
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +8,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import ninebark.gateway.access.identities.Identities.Change;
+import ninebark.metadata.StoreClock;
 import ninebark.storagenode.RootKeys;
 
 /**
@@ -18,7 +18,7 @@ import ninebark.storagenode.RootKeys;
  * secrets in small groups. An interruption is safe, because the old versions still decrypt; {@link
  * #finish} continues at any gateway.
  */
-public record RootKeyRotation(Identities identities, SecretBox secrets, InstantSource clock) {
+public record RootKeyRotation(Identities identities, SecretBox secrets, StoreClock clock) {
   private static final int DOCUMENTS_PER_COMMIT = 100;
 
   /**
@@ -93,7 +93,7 @@ public record RootKeyRotation(Identities identities, SecretBox secrets, InstantS
     var _ =
         identities.commit(
             base -> {
-              var kept = base.rootKeys().withoutOldKeys(clock.instant());
+              var kept = base.rootKeys().withoutOldKeys(clock.time());
               // A process that could not save a version depends on this row at its next start.
               boolean isNeeded = kept.equals(base.rootKeys()) || !secrets.rootKeys().save();
               return new Change<>(kept, isNeeded ? Map.of() : row(kept));

@@ -82,7 +82,15 @@ public final class KmsApi {
         draft -> {
           var response = JSON.createObjectNode();
           action.run(
-              new KmsCall(name, parameters, response, draft, caller, global, keys, request.now()));
+              new KmsCall(
+                  name,
+                  parameters,
+                  response,
+                  draft,
+                  caller,
+                  global,
+                  keys,
+                  identities.clock().instant()));
           return response;
         });
   }

@@ -5,7 +5,6 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +27,7 @@ import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.condition.RequestConditionValues;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import org.slf4j.Logger;
@@ -147,12 +147,13 @@ public final class KmsKeys implements ObjectKeys {
    * Destroys the keys of an account whose waiting period has ended, and rotates those whose time
    * has come.
    */
-  void maintain(AccountId account, Instant now) throws IOException {
+  void maintain(AccountId account, StoreTime time) throws IOException {
+    var now = time.earliest();
     var destroyed =
         identities.change(
             account,
             draft -> {
-              var due = draft.keys().stream().filter(key -> isDue(key.deletion, now)).toList();
+              var due = draft.keys().stream().filter(key -> hasWaited(key, time)).toList();
               due.forEach(key -> draft.deleteKey(key.name));
               for (var key : draft.keys()) {
                 if (isDue(key.nextRotation, now) && key.enabled && key.deletion.isEmpty()) {
@@ -166,6 +167,14 @@ public final class KmsKeys implements ObjectKeys {
     destroyed.forEach(key -> LOG.info("{}: destroyed as scheduled", key.arn));
   }
 
+  /** Returns true if the waiting period of a key's deletion has certainly ended. */
+  private static boolean hasWaited(KmsKey key, StoreTime time) {
+    var longest = Duration.ofDays(KmsKey.MAX_WAITING_DAYS);
+    return key.deletion
+        .filter(end -> !time.earliestFor(end.minus(longest), end).isBefore(end))
+        .isPresent();
+  }
+
   private static boolean isDue(Optional<Instant> time, Instant now) {
     return time.isPresent() && !now.isBefore(time.get());
   }
@@ -174,14 +183,14 @@ public final class KmsKeys implements ObjectKeys {
    * Returns a loop that destroys and rotates keys when their time has come, and completes
    * interrupted rotations of the root key.
    */
-  public BackgroundLoop maintenance(InstantSource clock) {
+  public BackgroundLoop maintenance() {
     return new BackgroundLoop(
         "KMS key maintenance",
         Cost.CONSTANT,
         RETRY_DELAY,
         () -> {
           for (var account : identities.accounts().all()) {
-            maintain(account.id(), clock.instant());
+            maintain(account.id(), identities.clock().time());
           }
           int _ = identities.rootKeyRotation().finish();
           return MAINTENANCE_INTERVAL;

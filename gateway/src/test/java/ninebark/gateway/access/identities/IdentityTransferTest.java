@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +21,7 @@ class IdentityTransferTest {
 
   private IdentityTransfer start() throws IOException {
     return new IdentityTransfer(
-        Identities.open(TestStore.accounts(), index, secrets, (_, _) -> {}, InstantSource.system()),
-        secrets);
+        Identities.open(TestStore.accounts(), index, secrets, (_, _) -> {}, Instant::now), secrets);
   }
 
   /** The owner of the index's snapshots, and the owner of the store. */

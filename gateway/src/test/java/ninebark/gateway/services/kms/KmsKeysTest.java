@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
 import ninebark.gateway.TestStore;
@@ -26,6 +25,7 @@ import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.EncryptionContext;
 import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.StoreTime;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -45,8 +45,7 @@ class KmsKeysTest {
   static void open() throws IOException {
     store = TestStore.start();
     identities =
-        Identities.open(
-            TestStore.accounts(), store.index, SECRETS, (_, _) -> {}, InstantSource.system());
+        Identities.open(TestStore.accounts(), store.index, SECRETS, (_, _) -> {}, Instant::now);
     keys = new KmsKeys(identities, SECRETS, "us-east-1");
   }
 
@@ -151,18 +150,22 @@ class KmsKeysTest {
     var secret = keys.forWriting(request(root), key.arn, EncryptionContext.EMPTY).secret();
     var start = Instant.now();
     change(key, each -> each.nextRotation = Optional.of(start.plus(Duration.ofDays(90))));
-    keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(89)));
+    keys.maintain(TestStore.ROOT, StoreTime.at(start.plus(Duration.ofDays(89)).toEpochMilli()));
     assertThat(stored(key)).hasValueSatisfying(each -> assertThat(each.versions).hasSize(1));
-    keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(90)));
+    keys.maintain(TestStore.ROOT, StoreTime.at(start.plus(Duration.ofDays(90)).toEpochMilli()));
     assertThat(stored(key)).hasValueSatisfying(each -> assertThat(each.versions).hasSize(2));
     // Objects stay readable.
     assertThat(keys.forReading(request(root), key.arn, EncryptionContext.EMPTY).secret())
         .isEqualTo(secret);
 
     change(key, each -> each.deletion = Optional.of(start.plus(Duration.ofDays(97))));
-    keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(96)));
+    keys.maintain(TestStore.ROOT, StoreTime.at(start.plus(Duration.ofDays(96)).toEpochMilli()));
+    var wrongClock = start.plus(Duration.ofDays(400)).toEpochMilli();
+    keys.maintain(
+        TestStore.ROOT,
+        StoreTime.at(start.plus(Duration.ofDays(96)).toEpochMilli()).advancedTo(1, wrongClock));
     assertThat(stored(key)).isPresent();
-    keys.maintain(TestStore.ROOT, start.plus(Duration.ofDays(97)));
+    keys.maintain(TestStore.ROOT, StoreTime.at(start.plus(Duration.ofDays(97)).toEpochMilli()));
     assertThat(stored(key)).isEmpty();
     assertRefused(S3Error.KMS_NOT_FOUND, root, key.arn);
   }
