@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -27,6 +26,7 @@ import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.plan.IndexBootstrapGuard;
+import ninebark.deploy.setup.plan.ListedDisks;
 import ninebark.deploy.setup.plan.NodeDisksFormat;
 import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.gateway.access.identities.RootKeyUpdates;
@@ -257,21 +257,16 @@ public final class BackendProcess implements AutoCloseable {
   private List<DiskLocation> diskLocations(DataFolder data) throws IOException, ConfigException {
     var layout = layout();
     boolean areAllKnown = !config.disks().isEmpty() && DiskFolders.linkNode(data, config, layout);
+    var listed = new ListedDisks(data, config, List.of(layout));
     var diskLocations = new ArrayList<DiskLocation>();
     if (Files.exists(data.diskLocations())) {
       diskLocations.addAll(NodeDisksFormat.read(data.diskLocations()));
       requireOwn(data, diskLocations);
-      if (diskLocations.size() == layout.diskCount()) {
+      var added = listed.createNew(diskLocations);
+      if (added.isEmpty()) {
         return diskLocations;
       }
-      diskLocations.addAll(
-          LocalDisks.extend(
-              data.root(),
-              data.cluster(),
-              diskLocations,
-              List.of(layout),
-              config.disk(),
-              UUID::randomUUID));
+      diskLocations.addAll(added);
     } else {
       // A lost list can only be created from all its disks.
       if (LocalDisks.wereUsed(data.root()) && !areAllKnown) {
@@ -279,9 +274,7 @@ public final class BackendProcess implements AutoCloseable {
             "the disks under %s were used before, but the list of disks %s is missing"
                 .formatted(data.disks(), data.diskLocations()));
       }
-      diskLocations.addAll(
-          LocalDisks.create(
-              data.root(), data.cluster(), List.of(layout), config.disk(), UUID::randomUUID));
+      diskLocations.addAll(listed.createAll());
       requireOwn(data, diskLocations);
     }
     Folders.write(data.diskLocations(), NodeDisksFormat.encode(diskLocations));

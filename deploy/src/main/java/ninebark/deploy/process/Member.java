@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +29,8 @@ import ninebark.deploy.setup.plan.ClusterMapUpdate;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DeviceClasses;
-import ninebark.deploy.setup.plan.FirstFolder;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.deploy.setup.plan.ListedDisks;
 import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
@@ -209,13 +209,9 @@ final class Member implements Worker.Owner, AutoCloseable {
     var known = file.get().disks();
     var layout =
         !config.disks().isEmpty()
-            ? FirstFolder.layoutOfMember(folder, config)
+            ? DiskFolders.layout(config)
             : known.isEmpty() ? List.of(IN_ONE_FOLDER) : List.<LocalDisks.Layout>of();
-    var added =
-        layout.isEmpty()
-            ? List.<DiskLocation>of()
-            : LocalDisks.extend(
-                folder.root(), folder.cluster(), known, layout, config.disk(), UUID::randomUUID);
+    var added = new ListedDisks(folder, config, layout).createNew(known);
     file.update(
         now ->
             now.withDisks(

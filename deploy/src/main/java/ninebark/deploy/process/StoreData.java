@@ -209,9 +209,6 @@ final class StoreData {
             ? member.get().openMap(index, nodes.orElseThrow())
             : new CurrentClusterMap(
                 index, new ClusterMapUpdate(index, config, folder, nodes).read());
-    if (membership.isEmpty()) {
-      DiskFolders.requireAll(config, folder, map.get());
-    }
     // A new store has got its feature level with its first map.
     time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
     tiers = resources.add(new Tiers(index, cipher, S3Provider::new, clock, meters));
@@ -348,7 +345,7 @@ final class StoreData {
             LocalDisks.openForServing(
                 folder.root(), folder.cluster(), map.get().disks(), config.disk(), memory, meters));
     resources.add(mirrors.orElseThrow()).start(local::sound, indexDrives::isPreferred);
-    return new OpenDisks(local, NewDisks.ofServer(local));
+    return new OpenDisks(local, NewDisks.ofServer(local, folder));
   }
 
   private static Accounts accounts(

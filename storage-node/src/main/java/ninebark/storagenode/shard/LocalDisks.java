@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -277,8 +278,7 @@ public final class LocalDisks implements Disks {
       for (int number = existing.getOrDefault(azLayout.az, 0);
           number < azLayout.diskCount;
           number++) {
-        joining.add(
-            make(newDiskFolder(az, number, known), cluster, azLayout, config, count, newIds));
+        joining.add(make(newDiskFolder(az, number), cluster, azLayout, config, count, newIds));
       }
       if (!joining.isEmpty() && Files.isDirectory(az)) {
         syncFolder(az);
@@ -290,30 +290,21 @@ public final class LocalDisks implements Disks {
     return joining;
   }
 
-  /**
-   * Returns the folder for a new disk: an empty folder linked there by an operator, or a new name.
-   * Ignores the mount point of an offline disk of the map.
-   */
-  private static Path newDiskFolder(Path az, int from, List<DiskLocation> known)
-      throws IOException {
-    if (Files.isDirectory(az)) {
-      for (var folder : children(az)) {
-        var drive = Drives.of(folder).folder();
-        if (Files.isSymbolicLink(folder)
-            && known.stream().noneMatch(location -> location.drive().folder().equals(drive))
-            && isVacant(folder)) {
-          return folder;
-        }
-      }
-    }
+  /** Returns an unused name for a new disk inside the data folder. */
+  private static Path newDiskFolder(Path az, int from) {
     int number = from;
-    while (Files.exists(az.resolve("disk-" + number))) {
+    while (Files.exists(az.resolve("disk-" + number), LinkOption.NOFOLLOW_LINKS)) {
       number++;
     }
     return az.resolve("disk-" + number);
   }
 
-  private static DiskLocation make(
+  /**
+   * Turns a folder into a disk, unless it is a disk already, and returns its location.
+   *
+   * @param count the number of disks among which a file system is divided if they share it
+   */
+  public static DiskLocation make(
       Path folder,
       UUID cluster,
       Layout azLayout,
@@ -367,7 +358,7 @@ public final class LocalDisks implements Disks {
   }
 
   /** Returns true if the disk was ever opened, which creates its index. */
-  private static boolean wasUsed(Path folder) {
+  public static boolean wasUsed(Path folder) {
     return Files.isDirectory(folder.resolve(INDEX_FOLDER));
   }
 

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -84,14 +83,12 @@ public record ClusterMapUpdate(
       return Optional.of(firstMapOfCluster(locations));
     }
     refuseLostIndex();
-    var locations =
-        LocalDisks.create(
-            data.root(),
-            data.cluster(),
-            DiskFolders.layout(config),
-            config.disk(),
-            UUID::randomUUID);
+    var locations = ownDisks().createAll();
     return Optional.of(ClusterPlan.first(data.cluster(), locations, config));
+  }
+
+  private ListedDisks ownDisks() {
+    return new ListedDisks(data, config, DiskFolders.layout(config));
   }
 
   private boolean canStoreCodes() throws IOException {
@@ -130,16 +127,11 @@ public record ClusterMapUpdate(
 
   /** Adds the disks that the configuration has and the map lacks. */
   private ClusterMap withNewDisks(ClusterMap current) throws IOException, ConfigException {
+    if (nodes.isEmpty()) {
+      DiskFolders.requireAll(config, data, current);
+    }
     var joining =
-        nodes.isPresent()
-            ? newDisks(nodes.get(), current)
-            : LocalDisks.extend(
-                data.root(),
-                data.cluster(),
-                current.disks(),
-                FirstFolder.layout(data, config, current),
-                config.disk(),
-                UUID::randomUUID);
+        nodes.isPresent() ? newDisks(nodes.get(), current) : ownDisks().createNew(current.disks());
     if (joining.isEmpty()) {
       return current;
     }

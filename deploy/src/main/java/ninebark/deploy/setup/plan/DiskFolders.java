@@ -9,10 +9,12 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.ConfigException;
@@ -34,8 +36,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The folders that the configuration lists as disks. The data folder holds a symbolic link to each,
- * so that all disks of a server are in one place. A link never changes: a new drive is mounted
- * where the old one was.
+ * so that all disks of a server are in one place. The links follow the list at each start. {@link
+ * ListedDisks} decides which folders become new disks.
  */
 public final class DiskFolders {
   private static final Logger LOG = LoggerFactory.getLogger(DiskFolders.class);
@@ -126,7 +128,7 @@ public final class DiskFolders {
     var data = DataFolder.open(root, cluster.findFirst());
     try {
       if (!config.disks().isEmpty()) {
-        link(data.disks(), config, layout(config), identities);
+        link(data, config, layout(config), identities);
       }
       for (var secret : SECRETS) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
@@ -147,14 +149,18 @@ public final class DiskFolders {
   public static boolean linkNode(DataFolder data, NinebarkConfig config, LocalDisks.Layout layout)
       throws IOException, ConfigException {
     var identities = identities(config);
-    link(data.disks(), config, List.of(layout), identities);
+    link(data, config, List.of(layout), identities);
     return identities.size() == config.disks().size();
   }
 
   /** Returns the identities of the disks that can be read, by folder. */
   static Map<Path, DiskIdentity> identities(NinebarkConfig config) throws IOException {
+    return identities(config.disks());
+  }
+
+  private static Map<Path, DiskIdentity> identities(List<Path> folders) throws IOException {
     var identities = new HashMap<Path, DiskIdentity>();
-    for (var folder : responding(config)) {
+    for (var folder : responding(folders)) {
       try {
         LocalDisks.identity(folder).ifPresent(found -> identities.put(absolute(folder), found));
       } catch (IOException unreadable) {
@@ -166,8 +172,12 @@ public final class DiskFolders {
 
   /** Returns the folders of the disks whose devices respond. */
   static List<Path> responding(NinebarkConfig config) throws IOException {
-    var stalled = StalledDevices.among(config.disks());
-    return config.disks().stream().filter(folder -> !stalled.contains(folder)).toList();
+    return responding(config.disks());
+  }
+
+  private static List<Path> responding(List<Path> folders) throws IOException {
+    var stalled = StalledDevices.among(folders);
+    return folders.stream().filter(folder -> !stalled.contains(folder)).toList();
   }
 
   private static void restore(SharedSecret secret, Path file, Set<Path> disks) throws IOException {
@@ -275,7 +285,7 @@ public final class DiskFolders {
     return Optional.empty();
   }
 
-  private static void refuse(List<String> problems) throws ConfigException {
+  static void refuse(List<String> problems) throws ConfigException {
     if (!problems.isEmpty()) {
       throw new ConfigException(SOURCE, problems);
     }
@@ -283,6 +293,12 @@ public final class DiskFolders {
 
   /** Returns the reason why a folder without a disk cannot become a new disk. */
   private static Optional<String> obstacle(NinebarkConfig config, Path folder) throws IOException {
+    return obstacle(config, folder, Set.of(SUBSTITUTE));
+  }
+
+  /** Returns the same for a folder that may contain the allowed names. */
+  static Optional<String> obstacle(NinebarkConfig config, Path folder, Set<String> allowed)
+      throws IOException {
     if (!Files.isDirectory(folder)) {
       return Optional.of("disks: " + folder + ": found no folder; is the drive mounted?");
     }
@@ -295,7 +311,7 @@ public final class DiskFolders {
           "disks: %1$s: the user %2$s may not write to it; run: sudo chown %2$s: %1$s"
               .formatted(folder, System.getProperty("user.name")));
     }
-    var found = DataFolder.foreignContent(folder, Set.of(SUBSTITUTE));
+    var found = DataFolder.foreignContent(folder, allowed);
     if (found.isPresent()) {
       return Optional.of(
           "disks: %s: found %s, expected an empty folder for a new disk"
@@ -317,7 +333,7 @@ public final class DiskFolders {
    * Requires that the configuration lists all disks of the store. Without some of them, a start
    * would look as if these had failed, or would use them although they are not listed.
    */
-  public static void requireAll(NinebarkConfig config, DataFolder data, ClusterMap map)
+  static void requireAll(NinebarkConfig config, DataFolder data, ClusterMap map)
       throws IOException, ConfigException {
     if (config.disks().isEmpty()) {
       return;
@@ -401,19 +417,65 @@ public final class DiskFolders {
                 disk -> IndexFolder.hasLog(disk.resolve(SUBSTITUTE).resolve(DataFolder.INDEX)));
   }
 
+  /** Returns the links of a data folder by their targets, in the order of their AZs and numbers. */
+  static Map<Path, Path> links(DataFolder data) throws IOException {
+    var links = new LinkedHashMap<Path, Path>();
+    if (Files.isDirectory(data.disks())) {
+      var order =
+          Comparator.comparing(Path::getParent)
+              .thenComparing(link -> link.toString().length())
+              .thenComparing(Path::toString);
+      try (var entries = Files.walk(data.disks(), 2)) {
+        for (var link : entries.filter(Files::isSymbolicLink).sorted(order).toList()) {
+          if (data.disks().equals(link.getParent().getParent())) {
+            links.put(Files.readSymbolicLink(link), link);
+          }
+        }
+      }
+    }
+    return links;
+  }
+
+  /** Returns true if this or an earlier start has named drives. */
+  public static boolean hasDrives(DataFolder data) throws IOException {
+    return !links(data).isEmpty();
+  }
+
+  /** Deletes the links to folders that are not listed, unless they lead to a needed disk. */
+  static void unlink(DataFolder data, NinebarkConfig config, Predicate<DiskIdentity> isNeeded)
+      throws IOException {
+    var unlisted = links(data);
+    config.disks().forEach(folder -> unlisted.remove(absolute(folder)));
+    var identities = identities(List.copyOf(unlisted.keySet()));
+    for (var link : unlisted.entrySet()) {
+      if (Optional.ofNullable(identities.get(link.getKey())).filter(isNeeded).isEmpty()) {
+        Files.delete(link.getValue());
+        Folders.sync(link.getValue().getParent());
+      }
+    }
+  }
+
   /**
-   * Creates the missing links.
+   * Makes the links follow the list of disks.
    *
-   * @param root the folder of disks in the data folder
    * @param identities those of the disks in use, by folder
    */
   private static void link(
-      Path root,
+      DataFolder data,
       NinebarkConfig config,
       List<LocalDisks.Layout> layout,
       Map<Path, DiskIdentity> identities)
       throws IOException, ConfigException {
-    var linked = new HashMap<Path, Path>();
+    var root = data.disks();
+    // The missing links of a lost data folder are no new disks.
+    boolean isRestored = links(data).isEmpty() && !identities.isEmpty();
+    var listed = identities.values().stream().map(DiskIdentity::disk).toList();
+    // Only the cluster map tells whether an unlisted disk of this store was removed or forgotten.
+    unlink(
+        data,
+        config,
+        found -> found.cluster().equals(data.cluster()) && !listed.contains(found.disk()));
+    var linked = links(data);
     var counts = new HashMap<String, Integer>();
     boolean hasOwnFolders = false;
     for (var part : layout) {
@@ -424,7 +486,6 @@ public final class DiskFolders {
     try (var entries = Files.walk(root, 2)) {
       for (var entry : entries.filter(one -> root.equals(one.getParent().getParent())).toList()) {
         if (Files.isSymbolicLink(entry)) {
-          linked.put(Files.readSymbolicLink(entry), entry);
           counts.computeIfPresent(
               entry.getParent().getFileName().toString(), (_, count) -> count + 1);
         } else if (!PlatformFiles.contains(entry) && !PlatformFiles.contains(entry.getParent())) {
@@ -432,8 +493,7 @@ public final class DiskFolders {
         }
       }
     }
-    // The missing links of a lost data folder are no new disks.
-    boolean isRestored = linked.isEmpty() && !identities.isEmpty();
+
     var fresh = new ArrayList<Path>();
     var problems = new ArrayList<String>();
     var responding = responding(config);

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -98,49 +97,6 @@ public final class FirstFolder {
     }
   }
 
-  /**
-   * Returns the layout that the disks of a server should have. The named drives come on top of the
-   * disks in the data folder that are retiring or have left the map, whose folders still exist.
-   */
-  static List<LocalDisks.Layout> layout(DataFolder data, NinebarkConfig config, ClusterMap map)
-      throws IOException {
-    if (config.disks().isEmpty()) {
-      return DiskFolders.layout(config);
-    }
-    var former = new HashSet<>(map.retiringDisks());
-    boolean isFirstTime = isOnlyPlace(data, map);
-    if (isFirstTime) {
-      former.addAll(map.disks());
-    }
-    disksInside(data).stream()
-        .filter(disk -> map.location(disk.disk()).isEmpty())
-        .forEach(former::add);
-    return onTopOf(former, config);
-  }
-
-  private static List<LocalDisks.Layout> onTopOf(
-      Collection<DiskLocation> former, NinebarkConfig config) {
-    return DiskFolders.layout(config).stream()
-        .map(
-            part ->
-                new LocalDisks.Layout(
-                    part.az(),
-                    part.node(),
-                    part.diskCount()
-                        + (int)
-                            former.stream().filter(disk -> disk.az().equals(part.az())).count()))
-        .toList();
-  }
-
-  /**
-   * Returns the layout for the named drives of a member of a cluster. They come on top of any disks
-   * in its data folder, which the operator drains like other disks of a cluster.
-   */
-  public static List<LocalDisks.Layout> layoutOfMember(DataFolder data, NinebarkConfig config)
-      throws IOException {
-    return onTopOf(disksInside(data), config);
-  }
-
   /** Returns true if disks are joining from outside a data folder that so far had all disks. */
   static boolean getsDrives(DataFolder data, ClusterMap map, List<DiskLocation> joining)
       throws IOException {
@@ -166,7 +122,8 @@ public final class FirstFolder {
         .toList();
   }
 
-  private static boolean isInside(DataFolder data, DiskLocation disk) {
+  /** Returns true if a disk is a folder of the data folder, and not a named drive. */
+  public static boolean isInside(DataFolder data, DiskLocation disk) {
     return Path.of(disk.drive().folder()).startsWith(Drives.of(data.disks()).folder());
   }
 

@@ -24,10 +24,14 @@ public final class NewDisks {
   private NewDisks() {}
 
   /** Returns the source of a store in one process: new folders. */
-  public static JoiningDisks ofServer(LocalDisks disks) {
+  public static JoiningDisks ofServer(LocalDisks disks, DataFolder data) {
     return (map, az, address) -> {
       if (address.isPresent()) {
         throw new IOException("this server has its own disks; storage nodes cannot join it");
+      }
+      if (DiskFolders.hasDrives(data)) {
+        throw new IOException(
+            "this server uses only the drives that 'disks' names; add the folder of the new drive there, and restart the server");
       }
       return new JoiningDisks.Found(
           List.of(disks.add(map.disks(), az.isEmpty() ? smallestAz(map) : az, UUID::randomUUID)),
