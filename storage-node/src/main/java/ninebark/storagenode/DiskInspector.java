@@ -37,7 +37,7 @@ public interface DiskInspector {
   Inspection inspectContainer(int number) throws IOException;
 
   /**
-   * Reads and checks the disk's shard index.
+   * Reads and checks the disk's shard index, and repairs the file with its identity.
    *
    * <p>A damaged index is not repaired while the disk is in use. It is rebuilt from the containers
    * when the disk is next opened.

@@ -61,9 +61,11 @@ import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.stripe.StripeClock;
@@ -344,8 +346,27 @@ final class StoreData {
         resources.add(
             LocalDisks.openForServing(
                 folder.root(), folder.cluster(), map.get().disks(), config.disk(), memory, meters));
-    resources.add(mirrors.orElseThrow()).start(local::sound, indexDrives::isPreferred);
+    resources.add(mirrors.orElseThrow()).start(() -> soundDisks(local), this::isPreferredForMirror);
     return new OpenDisks(local, NewDisks.ofServer(local, folder));
+  }
+
+  /** A disk that was removed stays open until the next start, but nothing may rely on it. */
+  List<DiskLocation> soundDisks(LocalDisks local) {
+    return local.sound().stream()
+        .filter(disk -> map.get().location(disk.disk()).isPresent())
+        .toList();
+  }
+
+  /** Any other drive is better than a draining drive, so a drain moves the mirror too. */
+  private boolean isPreferredForMirror(Drive drive) {
+    var now = map.get();
+    boolean isDraining =
+        now.draining().stream()
+            .flatMap(disk -> now.location(disk).stream())
+            .anyMatch(disk -> disk.drive().folder().equals(drive.folder()));
+    return !isDraining
+        && (indexDrives.isPreferred(drive)
+            || mirrors.orElseThrow().disks().stream().anyMatch(now.draining()::contains));
   }
 
   private static Accounts accounts(

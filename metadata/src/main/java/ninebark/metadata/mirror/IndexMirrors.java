@@ -109,8 +109,11 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Disks to which the set is being written. */
   private final Set<DiskId> storing = ConcurrentHashMap.newKeySet();
 
-  /** The newest set that each disk was asked to store. */
-  private final Map<DiskId, MirrorSet> sent = new ConcurrentHashMap<>();
+  /** The newest set that each disk was asked to store. A new drive has another location. */
+  private final Map<DiskLocation, MirrorSet> sent = new ConcurrentHashMap<>();
+
+  /** Disks that have failed to store the set, and are asked again. */
+  private final Set<DiskLocation> withoutSet = ConcurrentHashMap.newKeySet();
 
   /** True after the replica was abandoned: its threads may go on, but must change nothing. */
   private volatile boolean abandoned;
@@ -123,17 +126,23 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** True if disks on the replica's own device may have files of mirrors that are not used. */
   private boolean hasUnusedFiles = true;
 
-  private volatile State state = State.COMPLETE;
+  /** The devices beside that of the replica, as they were a second ago. */
+  private volatile int otherDeviceCount;
+
+  private volatile boolean isMirrored = true;
 
   /**
    * The protection of the replica.
    *
-   * @param missingCount mirrors on other devices that are being created
+   * @param missingCount mirrors on other devices that are being created; at least 1 while a disk
+   *     cannot store the set, without which no mirror is found
    * @param hasOtherDevices false if all disks share the device of the replica
    * @param isMirrored false if there is no mirror at all, because space is short
+   * @param disks the disks on other devices with a complete mirror
    */
-  public record State(int missingCount, boolean hasOtherDevices, boolean isMirrored) {
-    public static final State COMPLETE = new State(0, true, true);
+  public record State(
+      int missingCount, boolean hasOtherDevices, boolean isMirrored, List<DiskId> disks) {
+    public static final State COMPLETE = new State(0, true, true, List.of());
   }
 
   /**
@@ -273,7 +282,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
             .toList();
     for (var disk : sorted) {
       try {
-        devices.putIfAbsent(device(disk.drive()), disk);
+        devices.putIfAbsent(Drives.physicalName(disk.drive()), disk);
       } catch (IOException offline) {
         LOG.debug("disk {} gets no index mirror", disk.disk(), offline);
       }
@@ -289,15 +298,9 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return folder(disk).resolve(FOLDER);
   }
 
-  /** Returns the drive's serial number, or the number of the file system if it has none. */
-  private static String device(Drive drive) throws IOException {
-    return drive.serial().isEmpty()
-        ? "file system " + Files.getAttribute(Path.of(drive.folder()), "unix:dev")
-        : drive.serial();
-  }
-
   private String ownDevice() throws IOException {
-    return device(Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent()));
+    return Drives.physicalName(
+        Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent()));
   }
 
   /** Returns the newest readable set of each device. */
@@ -305,7 +308,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     var found = new HashMap<String, MirrorSet>();
     for (var disk : disks.get()) {
       try {
-        addSet(found, device(disk.drive()), mirrorFolder(disk).resolve(SET_FILE));
+        addSet(found, Drives.physicalName(disk.drive()), mirrorFolder(disk).resolve(SET_FILE));
       } catch (IOException missing) {
         LOG.debug("disk {} has no set of index mirrors", disk.disk(), missing);
       }
@@ -492,7 +495,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   private boolean sharesDevice(DiskLocation disk) throws IOException {
-    return device(disk.drive()).equals(ownDevice());
+    return Drives.physicalName(disk.drive()).equals(ownDevice());
   }
 
   /** Returns the folder where a restored replica is built. */
@@ -651,6 +654,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     homeCheck.orElseThrow().start();
     var others = devices();
     others.remove(ownDevice());
+    otherDeviceCount = others.size();
     long deadline = System.nanoTime() + FIRST_MIRROR_TIMEOUT.toNanos();
     while (!others.isEmpty() && disks().isEmpty() && System.nanoTime() - deadline < 0) {
       pause();
@@ -671,9 +675,36 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return mirrors.stream().filter(mirror -> !mirror.sharesDevice()).map(Mirror::disk).toList();
   }
 
-  /** Returns the protection of the replica, as it was a second ago. */
+  /** Returns the protection of the replica. */
   public State state() {
-    return state;
+    var complete = disks();
+    int missingCount = Math.min(MIRROR_COUNT, otherDeviceCount) - complete.size();
+    boolean hasOthers = otherDeviceCount > 0;
+    return new State(
+        Math.max(hasOthers && !withoutSet.isEmpty() ? 1 : 0, missingCount),
+        hasOthers,
+        isMirrored,
+        complete);
+  }
+
+  /**
+   * Reads all files of the mirrors, and writes the set to each disk again. A damaged mirror is
+   * deleted and created again, so the caller must have verified the replica itself.
+   */
+  public void scrub() throws IOException {
+    for (var mirror : mirrors) {
+      mirror.scrub(memory);
+      if (mirror.failure().isPresent()) {
+        remove(mirror, Failures.describe(mirror.failure().get()));
+      }
+    }
+    sent.clear();
+  }
+
+  /** Counts the devices again after a disk was removed, because a restore needs most of them. */
+  public synchronized void recountDevices() throws IOException {
+    requireInUse();
+    publishSet();
   }
 
   /** Starts to write an entry to the mirrors, unless it was added before. */
@@ -788,7 +819,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       return;
     }
     var next = set;
-    sent.put(disk.disk(), next);
+    sent.put(disk, next);
     Thread.ofPlatform()
         .daemon()
         .name("index-mirror-set")
@@ -797,12 +828,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
               try {
                 Mirror.createFolder(mirrorFolder(disk));
                 next.write(mirrorFolder(disk).resolve(SET_FILE));
+                withoutSet.remove(disk);
                 stored.run();
               } catch (IOException offline) {
-                LOG.warn(
-                    "disk {} cannot store the set of index mirrors: {}",
-                    disk.disk(),
-                    offline.getMessage());
+                sent.remove(disk);
+                LOG.atLevel(withoutSet.add(disk) ? Level.WARN : Level.DEBUG)
+                    .log(
+                        "disk {} cannot store the set of index mirrors: {}",
+                        disk.disk(),
+                        offline.getMessage());
               } finally {
                 storing.remove(disk.disk());
                 ended.run();
@@ -811,12 +845,16 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Stores the newest set on disks that were slow, or that share their device with another disk.
+   * Stores the newest set on disks that are new or were slow, or that share their device with
+   * another disk.
    */
   private void storeSetEverywhere() {
     if (!abandoned && !set.equals(MirrorSet.NONE)) {
-      disks.get().stream()
-          .filter(disk -> !storing.contains(disk.disk()) && !set.equals(sent.get(disk.disk())))
+      var present = disks.get();
+      sent.keySet().retainAll(present);
+      withoutSet.retainAll(present);
+      present.stream()
+          .filter(disk -> !storing.contains(disk.disk()) && !set.equals(sent.get(disk)))
           .forEach(disk -> storeSet(disk, () -> {}, () -> {}));
     }
   }
@@ -848,11 +886,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       deleteUnusedFiles();
       hasUnusedFiles = false;
     }
-    state =
-        new State(
-            Math.max(0, Math.min(MIRROR_COUNT, otherCount) - disks().size()),
-            otherCount > 0,
-            !mirrors.isEmpty() || !joining.isEmpty());
+    otherDeviceCount = otherCount;
+    isMirrored = !mirrors.isEmpty() || !joining.isEmpty();
     Files.createDirectories(checkpoints());
     Stream.concat(mirrors.stream(), joining.stream())
         .forEach(

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
+import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +30,11 @@ import org.slf4j.LoggerFactory;
  *               suffix .new it is incomplete, with .old outdated
  * log-NUMBER    the entries after it: see {@link MirrorLog}
  * set           see {@link MirrorSet}
+ * scrubbed/     hard links to the files of a base, while the scrub reads them
  * </pre>
  *
- * <p>Threads: one of its own writes the log, another copies the base. Any thread adds entries, in
- * their order.
+ * <p>Threads: one of its own writes the log, another copies the base, and a third verifies both.
+ * Any thread adds entries, in their order.
  */
 final class Mirror implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Mirror.class);
@@ -49,6 +52,7 @@ final class Mirror implements AutoCloseable {
   private static final long WAIT_MILLIS = 100;
   private static final int COPY_BYTES = 1 << 20;
   private static final String BASE = "base-";
+  private static final String SCRUBBED = "scrubbed";
   private static final String INCOMPLETE = ".new";
   private static final String OUTDATED = ".old";
   private static final Pattern COMPLETE = Pattern.compile(BASE + "\\d{19}");
@@ -65,6 +69,10 @@ final class Mirror implements AutoCloseable {
   private long queuedBytes;
   private final Thread writer;
   private volatile Optional<Thread> copier = Optional.empty();
+  private volatile Optional<Thread> verifier = Optional.empty();
+
+  /** Held while a base and its log are replaced, and while the scrub needs them to stay. */
+  private final Object replacing = new Object();
 
   /** Held while the log is written or replaced. */
   private final Object writing = new Object();
@@ -84,7 +92,7 @@ final class Mirror implements AutoCloseable {
   private volatile boolean isOpen;
   private volatile boolean hasBase;
   private volatile long nextCopyNanos = System.nanoTime();
-  private boolean closed;
+  private volatile boolean closed;
 
   /**
    * Starts to open a mirror, or to create one without a base. No caller waits for the device.
@@ -131,6 +139,7 @@ final class Mirror implements AutoCloseable {
       createFolder(folder);
       discard(folder);
     }
+    Folders.delete(folder.resolve(SCRUBBED));
     long bytes = 0;
     for (var file : MirrorLog.files(folder)) {
       bytes += Files.size(file);
@@ -318,22 +327,97 @@ final class Mirror implements AutoCloseable {
     } finally {
       Folders.delete(checkpoint);
     }
-    // The replica's device may have responded only after another replica began to use this folder.
-    requireOpen();
-    Files.move(incomplete, base, StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(folder);
-    hasBase = true;
-    for (var other : bases(folder)) {
-      if (!other.equals(base)) {
-        Folders.delete(other);
+    synchronized (replacing) {
+      // The replica's device may have responded only after another replica began to use this
+      // folder.
+      requireOpen();
+      Files.move(incomplete, base, StandardCopyOption.ATOMIC_MOVE);
+      Folders.sync(folder);
+      hasBase = true;
+      for (var other : bases(folder)) {
+        if (!other.equals(base)) {
+          Folders.delete(other);
+        }
       }
-    }
-    for (var file : oldLog) {
-      Files.delete(file);
+      for (var file : oldLog) {
+        Files.delete(file);
+      }
     }
     synchronized (writing) {
       logBytes -= oldBytes;
     }
+  }
+
+  /**
+   * Reads the base and the log, and makes the mirror fail if they could not restore the index. It
+   * stops waiting when the mirror is given up, because its device may never respond.
+   */
+  void scrub(RocksMemory memory) throws InterruptedIOException {
+    if (!isOpen || verifier.filter(Thread::isAlive).isPresent()) {
+      return;
+    }
+    var thread =
+        Thread.ofPlatform()
+            .daemon()
+            .name("index-mirror-scrub-" + disk)
+            .start(() -> deleteIfDamaged(memory));
+    verifier = Optional.of(thread);
+    try {
+      while (thread.isAlive() && !closed) {
+        thread.join(WAIT_MILLIS);
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while an index mirror was scrubbed");
+    }
+  }
+
+  private void deleteIfDamaged(RocksMemory memory) {
+    // A file of the log is shortened when the next file begins, which can disturb one reading.
+    var damage = damage(memory).filter(_ -> !closed).flatMap(_ -> damage(memory));
+    if (damage.isPresent() && !closed) {
+      LOG.error("{}: the index mirror is damaged, and is created again", folder, damage.get());
+      fail(damage.get());
+      stop();
+      synchronized (replacing) {
+        try {
+          // The next base would otherwise reuse the damaged tables.
+          delete(folder);
+        } catch (IOException unwritable) {
+          LOG.warn("{}: cannot be deleted", folder, unwritable);
+        }
+      }
+    }
+  }
+
+  private Optional<IOException> damage(RocksMemory memory) {
+    try {
+      var links = folder.resolve(SCRUBBED);
+      try {
+        verifyLogAndLinkBase(links);
+        RocksRowStore.inspect(links, memory);
+      } finally {
+        Folders.delete(links);
+      }
+      return Optional.empty();
+    } catch (IOException damaged) {
+      return Optional.of(damaged);
+    }
+  }
+
+  /** The links keep a large base readable while newer bases replace it. */
+  private void verifyLogAndLinkBase(Path links) throws IOException {
+    synchronized (replacing) {
+      long expected = written;
+      long found = lastIndex(folder);
+      if (found < expected) {
+        throw new DamagedIndexException(
+            "%s: its log ends at entry %d, expected %d".formatted(folder, found, expected));
+      }
+      var base = requireBase(folder);
+      copy(base, Files.createDirectory(links), Optional.of(base));
+    }
+    requireOpen();
   }
 
   private synchronized void requireOpen() throws IOException {
@@ -462,7 +546,9 @@ final class Mirror implements AutoCloseable {
 
   /** Returns true while a thread still uses the device, also after {@link #stop}. */
   boolean isInUse() {
-    return writer.isAlive() || copier.filter(Thread::isAlive).isPresent();
+    return writer.isAlive()
+        || verifier.filter(Thread::isAlive).isPresent()
+        || copier.filter(Thread::isAlive).isPresent();
   }
 
   /** Stops the mirror and waits for its threads, unless its device does not respond. */
@@ -471,7 +557,8 @@ final class Mirror implements AutoCloseable {
     stop();
     try {
       if ((copier.isPresent() && !copier.get().join(CLOSE_TIMEOUT))
-          || !writer.join(CLOSE_TIMEOUT)) {
+          || !writer.join(CLOSE_TIMEOUT)
+          || (verifier.isPresent() && !verifier.get().join(CLOSE_TIMEOUT))) {
         LOG.error("{}: the device does not respond, the index mirror was not closed", folder);
       }
     } catch (InterruptedException stopping) {

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
@@ -46,6 +47,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The folders of the test stand for drives. */
 @Tag("gate")
@@ -202,6 +205,61 @@ class IndexMirrorsTest {
         }
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"base-*/*.sst", "base-*/CURRENT", "log-*", "set"})
+  void the_scrub_repairs_each_kind_of_file_of_the_mirrors(String kind) throws Exception {
+    Bucket bucket;
+    try (var running = start()) {
+      bucket = bucket(running);
+      put(running, bucket, "in the base");
+      insert("d1", "d2");
+      running.awaitMirrors(2);
+      put(running, bucket, "in the log");
+      running.mirrors.scrub();
+      assertThat(running.mirrors.disks()).as("sound mirrors").hasSize(2);
+      var matcher = folder.getFileSystem().getPathMatcher("glob:**/index-mirror/" + kind);
+      for (var disk : List.of("d1", "d2")) {
+        var files = filesIn(folder.resolve(disk)).filter(matcher::matches).toList();
+        assertThat(files).isNotEmpty();
+        for (var file : files) {
+          var time = Files.getLastModifiedTime(file);
+          try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.write(ByteBuffer.wrap(new byte[] {'?', '?', '?'}), 10);
+          }
+          Files.setLastModifiedTime(file, time);
+        }
+      }
+      running.mirrors.scrub();
+      running.awaitMirrors(2);
+      awaitSet("d1");
+      awaitSet("d2");
+    }
+    lose("server");
+    try (var again = start()) {
+      assertThat(has(again, bucket, "in the base")).isTrue();
+      assertThat(has(again, bucket, "in the log")).isTrue();
+    }
+  }
+
+  /** Unlike {@link Files#walk}, this tolerates files that are renamed meanwhile. */
+  private static Stream<Path> filesIn(Path path) {
+    var entries = path.toFile().listFiles();
+    return entries == null
+        ? Stream.of(path)
+        : Stream.of(entries).flatMap(entry -> filesIn(entry.toPath()));
+  }
+
+  private void awaitSet(String disk) throws Exception {
+    var file = folder.resolve(disk).resolve("index-mirror/set");
+    var _ =
+        TestGroup.await(
+            "the set on " + disk,
+            () ->
+                Files.exists(file) && Files.mismatch(file, home().resolve("mirrors")) < 0
+                    ? file
+                    : null);
   }
 
   /** Deletes a folder while files are created in it. */

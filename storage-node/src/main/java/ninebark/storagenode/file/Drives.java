@@ -41,6 +41,16 @@ public final class Drives {
         capacityBytes);
   }
 
+  /**
+   * Returns a name that is equal for folders which fail together: the drive's serial number, or the
+   * number of the file system if it has none.
+   */
+  public static String physicalName(Drive drive) throws IOException {
+    return drive.serial().isEmpty()
+        ? "file system " + Files.getAttribute(Path.of(drive.folder()), "unix:dev")
+        : drive.serial();
+  }
+
   /** Returns the mounts of this process, later ones last; none on other systems than Linux. */
   public static List<Mount> mounts() throws IOException {
     var table = Path.of("/proc/self/mountinfo");

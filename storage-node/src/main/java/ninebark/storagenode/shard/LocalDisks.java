@@ -753,7 +753,11 @@ public final class LocalDisks implements Disks {
             disk ->
                 disk.store().stream()
                     .filter(store -> store.state().isSound())
-                    .map(store -> disk.location().withDrive(store.drive())))
+                    .map(
+                        store ->
+                            disk.location()
+                                .withDrive(store.drive())
+                                .withIncarnation(store.incarnation())))
         .toList();
   }
 

@@ -406,7 +406,23 @@ public final class ShardStore implements ShardDisk, DiskInspector {
 
   @Override
   public Inspection inspectIndex() throws IOException {
-    return reader.run(this::verifyIndex);
+    return reader.run(() -> verifyIndex().plus(repairIdentity()));
+  }
+
+  /** With a damaged identity, the disk would work only until the next start. */
+  private Inspection repairIdentity() throws IOException {
+    try {
+      var _ = IdentityFormat.read(files);
+      return Inspection.NOTHING;
+    } catch (IOException damaged) {
+      if (absence().isPresent()) {
+        return Inspection.NOTHING;
+      }
+      metrics.damaged.increment();
+      LOG.error("{}: the identity is written again", files.description(), damaged);
+      IdentityFormat.write(files, identity);
+      return new Inspection(0, 1, 1);
+    }
   }
 
   private Inspection verifyIndex() {

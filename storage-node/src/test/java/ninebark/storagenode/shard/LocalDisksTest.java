@@ -199,6 +199,16 @@ class LocalDisksTest {
   }
 
   @Test
+  void an_inspection_repairs_a_damaged_identity_before_the_next_start_needs_it() throws Exception {
+    put(1, 7);
+    Files.writeString(folderOf(1).resolve(IdentityFormat.FILE), "damaged");
+    assertThat(disks.inspector(id(1)).orElseThrow().inspectIndex().repairedCount()).isOne();
+    disks.close();
+    disks = open();
+    assertThat(holds(1, 7)).isTrue();
+  }
+
+  @Test
   void a_folder_that_returns_with_older_data_is_not_used() throws Exception {
     put(1, 7);
     Files.move(folderOf(1), folder.resolve("elsewhere"));

@@ -468,18 +468,21 @@ class StatusEvaluationTest {
 
   @Test
   void a_mirror_of_the_index_that_is_being_created_needs_patience() {
-    replicas = new Replicas.Single(new IndexMirrors.State(1, true, true), Optional.empty());
+    replicas =
+        new Replicas.Single(new IndexMirrors.State(1, true, true, List.of()), Optional.empty());
     assertThat(evaluated().headline()).contains("1 mirror of the index is being created");
   }
 
   @Test
   void an_index_whose_mirror_is_on_the_same_drive_is_a_note_and_one_without_a_mirror_a_warning() {
-    replicas = new Replicas.Single(new IndexMirrors.State(0, false, true), Optional.empty());
+    replicas =
+        new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()), Optional.empty());
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings())
         .extracting(Finding::what)
         .anySatisfy(what -> assertThat(what).contains("all data is on one drive"));
-    replicas = new Replicas.Single(new IndexMirrors.State(0, false, false), Optional.empty());
+    replicas =
+        new Replicas.Single(new IndexMirrors.State(0, false, false, List.of()), Optional.empty());
     assertThat(evaluated().headline()).startsWith("WARNING: the index has no mirror");
   }
 
