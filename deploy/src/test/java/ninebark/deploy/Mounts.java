@@ -27,12 +27,18 @@ final class Mounts {
     return command;
   }
 
-  /** Runs a shell script in the mount namespace of a process. */
-  static void in(long pid, String script) throws IOException, InterruptedException {
+  /** Returns a command prefix that enters the mount namespace of a process. */
+  static List<String> entering(long pid) {
     var command = new ArrayList<>(List.of("nsenter", "--target", Long.toString(pid), "--mount"));
     if (!isRoot()) {
       command.addAll(List.of("--user", "--preserve-credentials"));
     }
+    return command;
+  }
+
+  /** Runs a shell script in the mount namespace of a process. */
+  static void in(long pid, String script) throws IOException, InterruptedException {
+    var command = new ArrayList<>(entering(pid));
     command.addAll(List.of("sh", "-c", script));
     var process = new ProcessBuilder(command).redirectErrorStream(true).start();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -80,7 +80,7 @@ class ReplaceDiskIT {
         });
   }
 
-  private static List<String> run(
+  static List<String> run(
       AdminPages store, Path drive, int exitCode, List<String> options, Consumer<String> reaction)
       throws IOException {
     var command = new ArrayList<>(List.of("disk", "replace", idOf(store, drive)));
@@ -89,7 +89,7 @@ class ReplaceDiskIT {
     return CommandOutput.lines(exitCode, reaction, command.toArray(String[]::new));
   }
 
-  private static void empty(Path drive) {
+  static void empty(Path drive) {
     try (var files = Files.walk(drive)) {
       for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
         if (!file.equals(drive)) {

@@ -10,7 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The versions of a store's root key, oldest first. The newest one encrypts, and all of them
- * decrypt. Threads: safe.
+ * decrypt. Threads: safe; no version is added or saved while a caller holds the monitor of this
+ * object.
  */
 public final class RootKeys {
   public static final int KEY_BYTES = 32;
@@ -20,7 +21,7 @@ public final class RootKeys {
   private final String source;
   private final Storage storage;
   private volatile List<Version> versions;
-  private boolean isSaved = true;
+  private volatile boolean isSaved = true;
   private volatile Optional<String> outage = Optional.empty();
 
   /** A version of the key. Threads: safe. */
@@ -132,7 +133,11 @@ public final class RootKeys {
    * Saves the versions, unless they are saved already. Returns true if the next start will find all
    * of them.
    */
-  public synchronized boolean save() {
+  public boolean save() {
+    return isSaved || saveAgain();
+  }
+
+  private synchronized boolean saveAgain() {
     if (!isSaved) {
       try {
         storage.save(versions);

@@ -205,7 +205,7 @@ final class Member implements Worker.Owner, AutoCloseable {
   }
 
   /** Opens the disks of this machine, creates those that are new, and serves all of them. */
-  void serveDisks(Store.Inputs inputs, RocksMemory memory) throws IOException {
+  LocalDisks serveDisks(Store.Inputs inputs, RocksMemory memory) throws IOException {
     var known = file.get().disks();
     var layout =
         !config.disks().isEmpty()
@@ -237,6 +237,7 @@ final class Member implements Worker.Owner, AutoCloseable {
             identity.security(),
             resources.add(TraceExport.start(config.traces(), identity.node(), Version.ofBuild())),
             inputs.meters()));
+    return disks;
   }
 
   /** Returns the replicas that the present members may have. */

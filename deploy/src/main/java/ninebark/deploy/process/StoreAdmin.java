@@ -90,6 +90,7 @@ final class StoreAdmin {
   private final Gateway gateway;
   private final AllBuckets buckets;
   private final QuotaMonitor quotas;
+  private final KeyUpkeep keys;
   private final KeyUseMonitor keyUses;
   private final Optional<KeyServiceMonitor> keyService;
   private final FailedCommandMonitor failedCommands;
@@ -122,6 +123,7 @@ final class StoreAdmin {
     upkeep = data.member.map(member -> resources.add(new MemberUpkeep(member, data, workers)));
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
+    keys = resources.add(new KeyUpkeep(data, gateway.identities(), buckets, clock));
     keyUses = resources.add(new KeyUseMonitor(data.index, buckets, gateway.identities()));
     partitions =
         data.replicas.map(
@@ -151,6 +153,7 @@ final class StoreAdmin {
 
   void start() {
     durability.start();
+    keys.start();
     keyUses.start();
     keyService.ifPresent(KeyServiceMonitor::start);
     failedCommands.start();
@@ -170,6 +173,8 @@ final class StoreAdmin {
                 workers.stripeRebalancer,
                 data.nodes.isEmpty(),
                 workers.diskFailover::untilFailed,
+                status::obstacleToRelease,
+                data::forgetRemovedDisks,
                 clock,
                 data.folder.root())
             .endpoints();
@@ -330,12 +335,8 @@ final class StoreAdmin {
         meters);
   }
 
-  private KeyStatus keyStatus() {
-    return new KeyStatus(
-        data.isRootKeySaved(),
-        data.rootKeys.save(),
-        keyService.flatMap(KeyServiceMonitor::fault),
-        keyUses.deletions());
+  KeyStatus keyStatus() {
+    return keys.status(keyService.flatMap(KeyServiceMonitor::fault), keyUses.deletions());
   }
 
   private LocalServer localServer() {

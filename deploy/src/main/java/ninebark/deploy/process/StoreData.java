@@ -139,6 +139,11 @@ final class StoreData {
   final JoiningDisks joiningDisks;
   final StripeClock creationTimes;
 
+  /** The disks of this machine; empty for a gateway of a cluster with separate roles. */
+  private final Optional<LocalDisks> ownDisks;
+
+  private volatile Optional<SecretFiles> secrets = Optional.empty();
+
   StoreData(Store.Inputs inputs, StorePlace place, Consumer<Throwable> panic)
       throws IOException, ConfigException {
     config = inputs.config();
@@ -153,25 +158,23 @@ final class StoreData {
     // The nodes of a member come from its list, because configured ones could never be removed.
     var configured = member.isPresent() ? ClusterConfig.DEFAULT : config.cluster();
     nodes = membership.map(own -> resources.add(own.connect(configured, meters)));
+    rootKey = folder.rootKey(config, environment);
+    var ownKeys = keysBeforeIndex();
     credentials =
         Profile.of(environment) == Profile.MINIO
             ? RootCredentials.find(environment, credentialsFile()).orElse(RootCredentials.OF_MINIO)
             : RootCredentials.obtain(environment, credentialsFile());
     localKey = LocalServer.key(folder.root());
-    rootKey = folder.rootKey(config, environment);
-    // A store with an index has a key already; a new one could not read its data.
-    rootKeys =
-        Files.exists(folder.index())
-            ? rootKey.require(this::shareSecrets)
-            : rootKey.obtain(this::shareSecrets);
     admission.ifPresent(
-        port -> port.setStoreKeys(new Admission.StoreKeys(rootKey, rootKeys, credentials)));
-    cipher = new DataCipher(rootKeys);
+        port ->
+            port.setStoreKeys(
+                new Admission.StoreKeys(rootKey, ownKeys.orElseThrow(), credentials)));
     accounts = accounts(credentials, localKey, config.accounts());
     var memory = resources.add(new RocksMemory(AvailableMemory.metadataCacheBytes(config)));
-    if (member.isPresent()) {
-      member.get().serveDisks(inputs, memory);
-    }
+    Optional<LocalDisks> served =
+        member.isPresent()
+            ? Optional.of(member.get().serveDisks(inputs, memory))
+            : Optional.empty();
     replicas = membership.flatMap(own -> ClusterIndex.of(own, cluster()));
     mirrors =
         membership.isPresent()
@@ -201,6 +204,11 @@ final class StoreData {
       var upgrade = index.upgrade();
       Upgrade.requireKnown("index", upgrade.levelInUse(), upgrade.newLevel());
     }
+    rootKeys =
+        ownKeys.isPresent()
+            ? ownKeys.get()
+            : keys(index.query(new Query.ReadClusterMap()).isPresent());
+    cipher = new DataCipher(rootKeys);
     if (Files.exists(folder.pendingHold())) {
       var lastChange = Instant.ofEpochMilli(index.query(new Query.ReadClock()).millis());
       RecoveredHold.place(index, lastChange, clock.instant());
@@ -228,6 +236,7 @@ final class StoreData {
     indexDrives = IndexDrives.of(config);
     var newDisks = openDisks(memory);
     disks = newDisks.disks();
+    ownDisks = disks instanceof LocalDisks local ? Optional.of(local) : served;
     var here = new TaskRunner(disks::disk);
     tasks =
         nodes.isPresent() ? new ClusterTasks(index, nodes.get().tasks(map), here, meters) : here;
@@ -236,10 +245,48 @@ final class StoreData {
     creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
   }
 
-  /** Shares the credentials and the root key among the disks, unless the shares are current. */
-  void shareSecrets() throws IOException {
-    if (nodes.isEmpty() || member.isPresent()) {
-      DiskFolders.prepareForLoss(folder, config);
+  /**
+   * Returns the root key; empty for a gateway that must ask the index whether it may create one.
+   */
+  private Optional<RootKeys> keysBeforeIndex() throws IOException {
+    if (nodes.isPresent() && member.isEmpty() && Files.notExists(rootKey.file())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        keys(
+            member.isPresent()
+                || Files.exists(folder.index())
+                || LocalDisks.wereUsed(folder.root())));
+  }
+
+  /** Only a new store creates a root key, because a new key could not read existing data. */
+  private RootKeys keys(boolean storeExists) throws IOException {
+    return storeExists ? rootKey.require(this::repairSecrets) : rootKey.obtain(this::repairSecrets);
+  }
+
+  /** Begins to maintain the secret files and their shares, once the root key is verified. */
+  void protectSecrets() throws IOException {
+    if (ownDisks.isPresent()) {
+      secrets = Optional.of(new SecretFiles(this, ownDisks.get(), config.disk().sleep()));
+      repairSecrets();
+      DiskFolders.deleteSubstitutes(folder, config);
+    }
+  }
+
+  /** Returns the secret files; empty before {@link #protectSecrets}, and without own disks. */
+  Optional<SecretFiles> secrets() {
+    return secrets;
+  }
+
+  private void repairSecrets() {
+    secrets.ifPresent(SecretFiles::repairIfDue);
+  }
+
+  /** Makes the keys and the index independent of disks that have just left the cluster map. */
+  void forgetRemovedDisks() throws IOException {
+    repairSecrets();
+    if (mirrors.isPresent()) {
+      mirrors.get().recountDevices();
     }
   }
 

@@ -186,7 +186,7 @@ final class StoreGateway {
                 new Job()));
     auditCopies = auditCopies(inputs.name());
     // The gateway has verified the root key. A damaged one must not replace the shares.
-    data.shareSecrets();
+    data.protectSecrets();
   }
 
   void applyDeclarations() throws IOException {

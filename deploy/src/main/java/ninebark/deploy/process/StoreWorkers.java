@@ -27,7 +27,6 @@ import ninebark.lifecycle.rules.AbandonedUploads;
 import ninebark.lifecycle.rules.LifecycleWorker;
 import ninebark.lifecycle.rules.TransitionWorker;
 import ninebark.metadata.Content;
-import ninebark.metadata.IndexInspector;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lease.BackgroundLeader;
@@ -52,9 +51,6 @@ import ninebark.storagenode.task.NodePacks;
  * and apply lifecycle rules. Most of them act only in the gateway that holds the lease.
  */
 final class StoreWorkers {
-  private static final IndexInspector NO_REPLICA =
-      () -> new IndexInspector.Inspection(0, List.of());
-
   private final NinebarkConfig config;
   private final StoreClock clock;
   private final PrometheusMeterRegistry meters;
@@ -230,8 +226,7 @@ final class StoreWorkers {
         data.tasks,
         data.index,
         data.replicas.map(_ -> new SharedScrubState(data.index)),
-        // Without a replica in this process, there are no files to scrub.
-        data.replica.<IndexInspector>map(present -> present).orElse(NO_REPLICA),
+        new DataFolderScrub(data),
         config.repair(),
         // Drives can only sleep between passes, so these should be short.
         config.disk().sleep() ? config.scrub().atFullSpeed() : config.scrub(),

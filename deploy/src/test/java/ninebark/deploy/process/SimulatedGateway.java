@@ -362,6 +362,8 @@ public final class SimulatedGateway {
                 stripeRebalancer,
                 false,
                 watcher::untilFailed,
+                _ -> Optional.empty(),
+                () -> {},
                 clock,
                 Path.of(""))
             .endpoints();

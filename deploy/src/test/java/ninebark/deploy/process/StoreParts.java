@@ -1,6 +1,7 @@
 package ninebark.deploy.process;
 
 import java.util.Map;
+import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.gateway.client.LocalClient;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.CurrentClusterMap;
@@ -37,6 +38,10 @@ public record StoreParts(Store store) {
 
   public Map<String, AdminEndpoint> endpoints() {
     return store.admin.endpoints(Map.of());
+  }
+
+  public KeyStatus keys() {
+    return store.admin.keyStatus();
   }
 
   public String metrics() {

@@ -109,8 +109,15 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   /** Disks to which the set is being written. */
   private final Set<DiskId> storing = ConcurrentHashMap.newKeySet();
 
-  /** The newest set that each disk was asked to store. A new drive has another location. */
-  private final Map<DiskLocation, MirrorSet> sent = new ConcurrentHashMap<>();
+  /** A disk on one drive. A new drive takes over the id of the disk, but none of its files. */
+  private record Incarnation(DiskId disk, UUID id) {
+    static Incarnation of(DiskLocation disk) {
+      return new Incarnation(disk.disk(), disk.incarnation());
+    }
+  }
+
+  /** The newest set that each disk was asked to store. */
+  private final Map<Incarnation, MirrorSet> sent = new ConcurrentHashMap<>();
 
   /** Disks that have failed to store the set, and are asked again. */
   private final Set<DiskLocation> withoutSet = ConcurrentHashMap.newKeySet();
@@ -819,7 +826,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       return;
     }
     var next = set;
-    sent.put(disk, next);
+    sent.put(Incarnation.of(disk), next);
     Thread.ofPlatform()
         .daemon()
         .name("index-mirror-set")
@@ -831,7 +838,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                 withoutSet.remove(disk);
                 stored.run();
               } catch (IOException offline) {
-                sent.remove(disk);
+                sent.remove(Incarnation.of(disk));
                 LOG.atLevel(withoutSet.add(disk) ? Level.WARN : Level.DEBUG)
                     .log(
                         "disk {} cannot store the set of index mirrors: {}",
@@ -851,10 +858,11 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private void storeSetEverywhere() {
     if (!abandoned && !set.equals(MirrorSet.NONE)) {
       var present = disks.get();
-      sent.keySet().retainAll(present);
+      sent.keySet().retainAll(present.stream().map(Incarnation::of).toList());
       withoutSet.retainAll(present);
       present.stream()
-          .filter(disk -> !storing.contains(disk.disk()) && !set.equals(sent.get(disk)))
+          .filter(
+              disk -> !storing.contains(disk.disk()) && !set.equals(sent.get(Incarnation.of(disk))))
           .forEach(disk -> storeSet(disk, () -> {}, () -> {}));
     }
   }

@@ -13,7 +13,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,9 @@ public final class StalledDevices {
   private static final int PROBE_BYTES = 4096;
 
   private static final Map<Path, Probe> PROBES = new ConcurrentHashMap<>();
+
+  /** For each folder, the thread of the last call that has run into its timeout. */
+  private static final Map<Path, Thread> LATE_CALLS = new ConcurrentHashMap<>();
 
   private StalledDevices() {}
 
@@ -126,6 +132,38 @@ public final class StalledDevices {
       throw new InterruptedIOException("interrupted while devices were probed");
     }
     return stalled;
+  }
+
+  /**
+   * Runs short work on the files of a folder, without waiting for ever. Work that is given up may
+   * still take effect later, and until it ends, further calls for the folder fail at once.
+   */
+  public static <T> T call(Path folder, Callable<T> work) throws IOException {
+    if (LATE_CALLS.computeIfPresent(folder, (_, late) -> late.isAlive() ? late : null) == null) {
+      var task = new FutureTask<>(work);
+      var thread = Thread.ofPlatform().daemon().name("device-call").start(task);
+      if (hasEnded(thread)) {
+        if (task.state() == Future.State.SUCCESS) {
+          return task.resultNow();
+        }
+        throw task.exceptionNow() instanceof IOException failure
+            ? failure
+            : new IOException(folder + ": cannot be used", task.exceptionNow());
+      }
+      LATE_CALLS.put(folder, thread);
+    }
+    throw new IOException(folder + ": its device does not respond");
+  }
+
+  /** Waits in spite of an interrupt, so that no work outlives a store whose devices respond. */
+  private static boolean hasEnded(Thread thread) {
+    try {
+      return thread.join(TIMEOUT) || thread.join(GRACE_PERIOD);
+    } catch (InterruptedException _) {
+      boolean hasEnded = hasEnded(thread);
+      Thread.currentThread().interrupt();
+      return hasEnded;
+    }
   }
 
   public static boolean contain(Path folder) throws IOException {

@@ -40,6 +40,8 @@ import ninebark.storagenode.placement.Verification;
  *
  * @param hasLocalDisks true if all disks are in this process
  * @param untilFailed returns the time until an offline disk counts as failed
+ * @param obstacleToRelease returns the reason why the index or the keys still need a disk
+ * @param afterRemoval makes the index and the keys independent of disks that have left the map
  */
 public record DiskEndpoints(
     CurrentClusterMap map,
@@ -49,6 +51,8 @@ public record DiskEndpoints(
     StripeRebalancer stripeRebalancer,
     boolean hasLocalDisks,
     Function<DiskId, Optional<Duration>> untilFailed,
+    Function<DiskId, Optional<String>> obstacleToRelease,
+    AfterRemoval afterRemoval,
     InstantSource clock,
     Path data) {
   static final String LIST = "/disks";
@@ -105,6 +109,11 @@ public record DiskEndpoints(
             AdminAction.MANAGE_BACKGROUND_WORK,
             _ -> change(now -> Relocation.setBalancing(now, false))));
     return all;
+  }
+
+  /** Work that must end before an operator hears that a disk is removed. */
+  public interface AfterRemoval {
+    void run() throws IOException;
   }
 
   private interface Command {
@@ -222,6 +231,10 @@ public record DiskEndpoints(
           "%d placement groups need this disk until missing shards on other disks are repaired"
               .formatted(weak));
     }
+    var obstacle = obstacleToRelease.apply(id);
+    if (obstacle.isPresent()) {
+      return Response.error(409, obstacle.get());
+    }
     disks.replace(id);
     return list();
   }
@@ -253,8 +266,16 @@ public record DiskEndpoints(
             "disk %1$s still holds data: drain it with 'ninebark disk drain %1$s', or wait until deleted data is freed"
                 .formatted(shortId(id)));
       }
+      var obstacle = obstacleToRelease.apply(id);
+      if (obstacle.isPresent()) {
+        return Response.error(409, obstacle.get());
+      }
     }
-    return change(now -> Relocation.remove(now, ids));
+    var response = change(now -> Relocation.remove(now, ids));
+    if (response.status() == 200) {
+      afterRemoval.run();
+    }
+    return response;
   }
 
   private Response forecast(List<DiskId> ids) {

@@ -250,6 +250,26 @@ enum FindingText {
       Level.OK,
       "there is no copy of the root key, without which the data cannot be read",
       "ninebark keys backup FILE"),
+  ROOT_KEY_COPY_OVERDUE(
+      Level.WARNING,
+      "the store holds data, but there is no copy of the root key, without which that data cannot be read",
+      "run 'ninebark keys backup FILE', and keep the file away from the store"),
+  SHARES_MISSING(
+      Level.WARNING,
+      "the shares of the keys are missing or not verified on disk {/mnt/d1 (/dev/sdb1)}{}",
+      "wait, and take out no other disk: they are written within seconds; if this warning stays, bring back the offline disks, or see the log of that machine"),
+  SECRET_FILE_DAMAGED(
+      Level.WARNING,
+      "a file with keys in the data folder of {nas-2} cannot be repaired: {no space left}",
+      "remove the cause before you restart that server, because the running server still has the keys and writes them again"),
+  DATA_FOLDER_NEEDED(
+      Level.CRITICAL,
+      "if the drive with the data folder fails now, the store loses {the root key}",
+      "bring back or replace the offline disks, and take out no other disk; if the root key has no copy, run 'ninebark keys backup FILE'"),
+  DATA_FOLDER_LIMITS(
+      Level.OK,
+      "fewer disks may fail than the code allows, because a data folder is on one of them: the failure of {2 drives} can lose {the root key}",
+      "{ninebark keys backup FILE}"),
   CERTIFICATE_EXPIRED(
       Level.CRITICAL,
       "the TLS certificate has expired: clients refuse to connect",

@@ -84,6 +84,8 @@ final class Findings {
     all.keys();
     all.migrating();
     kinds.values().forEach(all::redundancy);
+    all.found.addAll(snapshot.dataFolders().gaps());
+    snapshot.dataFolders().explanation(kinds.values()).ifPresent(all.found::add);
     if (!snapshot.hasLocalDisks()) {
       if (snapshot.member().isEmpty()) {
         // Equal machines have a finding of their own, which also covers the index.
@@ -250,7 +252,10 @@ final class Findings {
   /** Returns the number of disks that may still fail, for the only warning of a single server. */
   private String mayFailNow() {
     int left =
-        kinds.values().stream().mapToInt(GroupTolerance::remainingRedundancy).min().orElse(0);
+        kinds.values().stream()
+            .mapToInt(snapshot.dataFolders()::remainingRedundancy)
+            .min()
+            .orElse(0);
     return snapshot.hasLocalDisks() && left > 0
         ? "; " + Amounts.count(left, "more disk") + " may fail without data loss"
         : "";
@@ -433,8 +438,16 @@ final class Findings {
     }
     keys.deletions().forEach(deletion -> report(FindingText.KEY_DELETION, deletion));
     if (!keys.hasBackup()) {
-      report(FindingText.ROOT_KEY_WITHOUT_COPY);
+      boolean isOverdue = keys.isBackupDue() && hasSeveralDrives();
+      report(isOverdue ? FindingText.ROOT_KEY_COPY_OVERDUE : FindingText.ROOT_KEY_WITHOUT_COPY);
     }
+  }
+
+  private boolean hasSeveralDrives() {
+    return snapshot.replicas() instanceof Replicas.Single(var mirrors, _)
+            && snapshot.hasLocalDisks()
+        ? mirrors.hasOtherDevices()
+        : snapshot.map().disks().stream().map(snapshot::device).distinct().count() > 1;
   }
 
   private void migrating() {
@@ -496,7 +509,7 @@ final class Findings {
       report(
           FindingText.LESS_REDUNDANCY,
           classes,
-          one.remainingRedundancy(),
+          snapshot.dataFolders().remainingRedundancy(one),
           one.kind().scheme().m(),
           withoutRepair()
               .orElse(

@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.status;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -11,12 +12,23 @@ import java.util.Optional;
  * @param serviceFault why the key service does not decrypt the root key, and for how long the store
  *     can do without
  * @param deletions descriptions of the KMS keys that will be destroyed
+ * @param isBackupDue true if the store holds data, and its owner has had time to copy the key
+ * @param versionCount the versions of the root key that this process has
+ * @param shares the reports by machine; none in a cluster with separate roles
  */
 public record KeyStatus(
-    boolean hasBackup, boolean isSaved, Optional<String> serviceFault, List<String> deletions) {
-  static final KeyStatus OK = new KeyStatus(true, true, Optional.empty(), List.of());
+    boolean hasBackup,
+    boolean isSaved,
+    Optional<String> serviceFault,
+    List<String> deletions,
+    boolean isBackupDue,
+    int versionCount,
+    Map<String, ShareReport> shares) {
+  static final KeyStatus OK =
+      new KeyStatus(true, true, Optional.empty(), List.of(), false, 1, Map.of());
 
   public KeyStatus {
     deletions = List.copyOf(deletions);
+    shares = Map.copyOf(shares);
   }
 }

@@ -37,7 +37,10 @@ public record MemberStatus(List<StripeKind> earlierKinds, long earlierBytes, Set
     if (azCount < NEEDED_AZS) {
       found.add((azCount == 2 ? FindingText.TWO_AZS : FindingText.ONE_AZ).with());
     } else if (mayFail) {
-      found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
+      // A gap has a warning of its own.
+      if (snapshot.dataFolders().gaps().isEmpty()) {
+        found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
+      }
     } else {
       var needed = azs.stream().filter(az -> !az.hasNoEffect()).map(StatusEvaluation.Az::az);
       found.add(FindingText.MACHINES_NEEDED.with(String.join(" or ", needed.toList())));

@@ -190,6 +190,12 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             collector -> collector.newest().snapshot().trouble().keys().hasBackup() ? 1 : 0)
         .description("1 if there is a copy of the root key")
         .register(meters);
+    Gauge.builder(
+            "ninebark.status.missing.key.shares",
+            this,
+            collector -> collector.newest().snapshot().dataFolders().disksWithoutShares().size())
+        .description("Working disks without verified shares of the keys")
+        .register(meters);
     disks =
         new GaugeTable(
             MultiGauge.builder("ninebark.status.disk.state")
@@ -307,7 +313,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             az -> Tags.of("az", az.az()),
             az -> az.mayFail() ? 1 : 0));
     var schemes = now.kinds().values();
-    redundancy.replace(rows(schemes, StatusCollector::scheme, GroupTolerance::remainingRedundancy));
+    redundancy.replace(
+        rows(schemes, StatusCollector::scheme, now.snapshot().dataFolders()::remainingRedundancy));
     missingShards.replace(
         rows(
             schemes,
@@ -385,11 +392,21 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
     if (now.snapshot().hasLocalDisks()) {
       return List.of("this server is the only one");
     }
-    return now.azs().stream()
-        .filter(az -> !az.hasNoEffect())
-        .map(
-            az -> "without %s, reads %s, and writes %s".formatted(az.az(), az.reads(), az.writes()))
+    var azFailures =
+        now.azs().stream()
+            .filter(az -> !az.hasNoEffect())
+            .map(
+                az ->
+                    "without %s, reads %s, and writes %s"
+                        .formatted(az.az(), az.reads(), az.writes()));
+    return Stream.concat(
+            azFailures, now.snapshot().dataFolders().gaps().stream().map(Finding::what))
         .toList();
+  }
+
+  /** Returns the reason why the index or the keys cannot do without a disk yet. */
+  public Optional<String> obstacleToRelease(DiskId disk) {
+    return snapshot().dataFolders().obstacleToRelease(disk);
   }
 
   /** Returns why this process cannot serve requests: it reaches no disk. */
@@ -427,7 +444,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         nodes.isEmpty(),
         offline,
         sources.classes().get(),
-        known.replicas,
+        sources.replicas().isEmpty() ? single(sources) : known.replicas,
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),

@@ -50,7 +50,12 @@ final class StatusReport {
   private static String classes(StatusView status) {
     var table =
         status.hasLocalDisks()
-            ? new Table("storage classes", "scheme", "disks that may fail", "now", "uploads")
+            ? new Table(
+                "storage classes",
+                "scheme",
+                "the code survives",
+                "disks that may fail now",
+                "uploads")
             : new Table(
                 "storage classes",
                 "scheme",

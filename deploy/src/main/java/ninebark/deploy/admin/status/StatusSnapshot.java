@@ -197,6 +197,10 @@ record StatusSnapshot(
     }
   }
 
+  DataFolderTolerance dataFolders() {
+    return new DataFolderTolerance(this);
+  }
+
   Disk disk(DiskId id) {
     return disks.getOrDefault(id, UNKNOWN);
   }

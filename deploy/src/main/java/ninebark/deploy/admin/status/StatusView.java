@@ -67,7 +67,7 @@ public record StatusView(
    * @param completeGroups placement groups that miss no disk and no shard
    * @param survives the failures that the groups survive when they are complete
    * @param remainingRedundancy disks that may fail now before an object becomes unreadable
-   * @param parityShards the same when all groups are complete
+   * @param parityShards the disks that the code alone survives when all groups are complete
    */
   record Tolerance(
       int groups,
@@ -238,7 +238,7 @@ public record StatusView(
         groups.groupCount(),
         groups.completeCount(),
         snapshot.hasLocalDisks() ? survived.descriptionOfDisks() : survived.description(),
-        groups.remainingRedundancy(),
+        snapshot.dataFolders().remainingRedundancy(groups),
         groups.kind().scheme().m(),
         groups.acceptsWrites());
   }

@@ -9,10 +9,12 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import ninebark.erasure.checksum.Sha256;
 import ninebark.storagenode.file.Folders;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +64,32 @@ public final class PrivateFile {
     } catch (IOException denied) {
       return false;
     }
+  }
+
+  /** Returns the text of a file; empty if it is missing or cannot be read. */
+  public static Optional<String> readIfPossible(Path file) {
+    try {
+      return Optional.of(read(file));
+    } catch (IOException unreadable) {
+      LOG.debug("{}: cannot be read", file, unreadable);
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Writes a missing or damaged file again. Its former text is kept in another file, because it may
+   * be a secret that an operator has put there by mistake.
+   */
+  public static void repair(Path file, String text) throws IOException {
+    var former = readIfPossible(file);
+    if (former.isPresent()) {
+      var digest = Sha256.hex(former.get().getBytes(StandardCharsets.UTF_8)).substring(0, 8);
+      Folders.writePrivately(
+          file.resolveSibling(file.getFileName() + ".damaged-" + digest), former.get());
+    }
+    Folders.writePrivately(file, text);
+    LOG.error(
+        "{}: was {}, and has been written again", file, former.isPresent() ? "damaged" : "lost");
   }
 
   /** Returns the text of a file, which is created if missing. */

@@ -134,7 +134,10 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
 
   /** Reads the versions in the file. */
   List<RootKeys.Version> read() throws IOException {
-    var text = PrivateFile.read(file);
+    return decode(PrivateFile.read(file));
+  }
+
+  private List<RootKeys.Version> decode(String text) throws IOException {
     if (!isEncrypted(text)) {
       return parse(text, file.toString());
     }
@@ -151,9 +154,32 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
   }
 
   private void save(List<RootKeys.Version> versions) throws IOException {
+    Folders.writePrivately(file, textOfFile(versions));
+  }
+
+  private String textOfFile(List<RootKeys.Version> versions) throws IOException {
     var text = text(versions);
-    Folders.writePrivately(
-        file, service.isPresent() ? ENCRYPTED + service.get().encrypt(text) + "\n" : text);
+    return service.isPresent() ? ENCRYPTED + service.get().encrypt(text) + "\n" : text;
+  }
+
+  /** Returns the text of the file, after repairing a file that lacks a version which is in use. */
+  public String repair(RootKeys inUse) throws IOException {
+    var found = PrivateFile.readIfPossible(file);
+    if (found.isPresent() && hasAll(found.get(), inUse)) {
+      return found.get();
+    }
+    var text = textOfFile(inUse.versions());
+    PrivateFile.repair(file, text);
+    return text;
+  }
+
+  private boolean hasAll(String text, RootKeys inUse) {
+    try {
+      return isEncrypted(text) == service.isPresent()
+          && text(decode(text)).equals(text(inUse.versions()));
+    } catch (IOException damaged) {
+      return false;
+    }
   }
 
   private static String text(List<RootKeys.Version> versions) {

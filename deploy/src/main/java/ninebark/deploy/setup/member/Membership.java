@@ -153,8 +153,12 @@ public record Membership(
   }
 
   public void write(Path data) throws IOException {
-    Folders.writePrivately(
-        data.resolve(DataFolder.MEMBERSHIP), withChecksum(FIRST_LINE + AdminJson.write(this)));
+    Folders.writePrivately(data.resolve(DataFolder.MEMBERSHIP), text());
+  }
+
+  /** Returns the content of the file. */
+  String text() {
+    return withChecksum(FIRST_LINE + AdminJson.write(this));
   }
 
   private static String withChecksum(String text) {

@@ -1,8 +1,11 @@
 package ninebark.deploy.setup.member;
 
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.credentials.PrivateFile;
+import ninebark.deploy.setup.credentials.SharedSecret;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 
@@ -11,6 +14,9 @@ public final class MembershipFile {
   private final DataFolder folder;
   private final NinebarkConfig config;
   private volatile Membership current;
+
+  /** Empty until the cluster map is known, so that a start shares with all listed disks. */
+  private Optional<SharedSecret.Holders> holders = Optional.empty();
 
   /**
    * @param current as the file has it, or one that is {@link Membership.Stage#INVITING}
@@ -34,9 +40,30 @@ public final class MembershipFile {
         throw new IOException("the server has stopped");
       }
       next.write(folder.root());
-      DiskFolders.shareMembership(folder, config);
+      var _ =
+          DiskFolders.MEMBERSHIP.store(
+              next.text(), holders.isPresent() ? holders.get() : DiskFolders.holders(config));
     }
     current = next;
+  }
+
+  /** Verifies and repairs the file and its shares; see {@link SharedSecret#store}. */
+  public synchronized SharedSecret.Verified repair(SharedSecret.Holders disks, boolean renews)
+      throws IOException {
+    holders = Optional.of(disks);
+    var file = folder.root().resolve(DataFolder.MEMBERSHIP);
+    if (!isIntact()) {
+      PrivateFile.repair(file, current.text());
+    }
+    return DiskFolders.MEMBERSHIP.store(current.text(), disks, renews);
+  }
+
+  private boolean isIntact() {
+    try {
+      return Membership.read(folder.root()).equals(Optional.of(current));
+    } catch (IOException damaged) {
+      return false;
+    }
   }
 
   /** Adds what another copy of the list knows. */

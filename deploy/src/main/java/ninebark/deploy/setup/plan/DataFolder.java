@@ -226,7 +226,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   }
 
   /** Returns true if a server has used this folder as its data folder. */
-  static boolean exists(Path root) {
+  public static boolean exists(Path root) {
     return Files.exists(root.resolve(FORMAT_FILE));
   }
 

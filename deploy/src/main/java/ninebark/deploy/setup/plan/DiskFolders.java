@@ -50,12 +50,10 @@ public final class DiskFolders {
 
   static final String SOURCE = "configuration of disks";
 
-  /** Secret files of the data folder, which any half of the disks can restore. */
-  private static final List<SharedSecret> SECRETS =
-      List.of(
-          new SharedSecret("credentials"),
-          new SharedSecret(RootKey.FILE),
-          new SharedSecret(DataFolder.MEMBERSHIP));
+  // The secret files of the data folder, which any half of the disks can restore.
+  public static final SharedSecret ROOT_KEY = new SharedSecret(RootKey.FILE);
+  public static final SharedSecret CREDENTIALS = new SharedSecret("credentials");
+  public static final SharedSecret MEMBERSHIP = new SharedSecret(DataFolder.MEMBERSHIP);
 
   private DiskFolders() {}
 
@@ -130,7 +128,7 @@ public final class DiskFolders {
       if (!config.disks().isEmpty()) {
         link(data, config, layout(config), identities);
       }
-      for (var secret : SECRETS) {
+      for (var secret : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
       }
       return data;
@@ -191,7 +189,10 @@ public final class DiskFolders {
       throw new IOException(
           file
               + " is missing, and too few disks can be read to restore it: half of them are needed."
-              + " Mount the others, or put a copy of the file there");
+              + " Mount the others, or put a copy of the file there"
+              + (secret.equals(CREDENTIALS)
+                  ? ". You can also choose new keys, in the lines access-key=... and secret-key=..."
+                  : ""));
     }
   }
 
@@ -366,16 +367,11 @@ public final class DiskFolders {
     return folder.toAbsolutePath().normalize();
   }
 
-  /**
-   * Shares the secrets among the disks, so that they survive the loss of the data folder. Deletes
-   * substitutes of the data folder that an earlier start has used.
-   */
-  public static void prepareForLoss(DataFolder data, NinebarkConfig config) throws IOException {
-    var disks = new ArrayList<Path>();
+  /** Deletes substitutes of the data folder that an earlier start has used. */
+  public static void deleteSubstitutes(DataFolder data, NinebarkConfig config) throws IOException {
     for (var folder : responding(config)) {
       try {
         if (LocalDisks.identity(folder).isPresent()) {
-          disks.add(folder);
           var substitute = folder.resolve(SUBSTITUTE);
           // The configuration may name the folder in another way, such as by a relative path.
           if (Files.exists(substitute) && !Files.isSameFile(data.root(), substitute)) {
@@ -383,26 +379,15 @@ public final class DiskFolders {
           }
         }
       } catch (IOException offline) {
-        LOG.warn("{}: cannot be prepared for a loss of the data folder", folder, offline);
+        LOG.warn("{}: its former data folder cannot be deleted", folder, offline);
       }
     }
-    SECRETS.forEach(secret -> share(secret, data, disks));
   }
 
-  /** Shares the file {@code membership} alone, also before a start has verified the root key. */
-  public static void shareMembership(DataFolder data, NinebarkConfig config) throws IOException {
-    share(new SharedSecret(DataFolder.MEMBERSHIP), data, List.copyOf(identities(config).keySet()));
-  }
-
-  private static void share(SharedSecret secret, DataFolder data, List<Path> disks) {
-    var file = data.root().resolve(secret.name());
-    try {
-      if (Files.exists(file)) {
-        secret.store(Files.readString(file), disks);
-      }
-    } catch (IOException offline) {
-      LOG.warn("{}: cannot be shared among the disks", file, offline);
-    }
+  /** Returns the listed disks, as the holders of shares while the cluster map is unknown. */
+  public static SharedSecret.Holders holders(NinebarkConfig config) throws IOException {
+    return new SharedSecret.Holders(
+        List.copyOf(identities(config).keySet()), config.disks().size());
   }
 
   /**

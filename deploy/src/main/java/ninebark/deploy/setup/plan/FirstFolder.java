@@ -123,7 +123,7 @@ public final class FirstFolder {
   }
 
   /** Returns true if a disk is a folder of the data folder, and not a named drive. */
-  public static boolean isInside(DataFolder data, DiskLocation disk) {
+  static boolean isInside(DataFolder data, DiskLocation disk) {
     return Path.of(disk.drive().folder()).startsWith(Drives.of(data.disks()).folder());
   }
 

@@ -53,6 +53,8 @@ import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.json.JsonMapper;
 
 class StatusEvaluationTest {
@@ -778,12 +780,118 @@ class StatusEvaluationTest {
   }
 
   @Test
-  void a_missing_copy_of_the_root_key_is_a_note_and_no_warning() {
-    trouble = only(all -> all.keys = new KeyStatus(false, true, Optional.empty(), List.of()));
+  void an_overdue_copy_of_the_root_key_is_a_warning_unless_the_store_has_one_drive() {
+    trouble =
+        only(
+            all ->
+                all.keys =
+                    new KeyStatus(false, true, Optional.empty(), List.of(), true, 1, Map.of()));
+    assertThat(evaluated().headline())
+        .startsWith("WARNING: the store holds data, but there is no copy");
+    hasLocalDisks = true;
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.WARNING);
+    replicas =
+        new Replicas.Single(new IndexMirrors.State(0, false, true, List.of()), Optional.empty());
+    assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
+  }
+
+  @Test
+  void a_missing_copy_of_the_root_key_is_only_a_note_in_a_new_store() {
+    trouble =
+        only(
+            all ->
+                all.keys =
+                    new KeyStatus(false, true, Optional.empty(), List.of(), false, 1, Map.of()));
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings())
         .extracting(Finding::remedy)
         .containsExactly("ninebark keys backup FILE");
+  }
+
+  /**
+   * The shards survive two disks, four shares restore the key, and the data folder is on drive "a".
+   *
+   * @param drives the drive of each disk, or a dash for a disk without a share
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "abcdefgh, 2, false, 2, OK, true",
+    "abcdefg-, 2, false, 2, WARNING, false",
+    "abcde---, 2, false, 1, WARNING, false",
+    "abcd----, 2, false, 0, CRITICAL, false",
+    "abcd----, 2, true, 2, WARNING, false",
+    "a-cdefg-, 2, false, 2, WARNING, true",
+    "abbbbcde, 2, false, 1, OK, true",
+    "abbbbcde, 2, true, 2, OK, true",
+    "abcdefgh, 1, true, 1, WARNING, false",
+    "abcdefgh, 0, true, 0, CRITICAL, true"
+  })
+  void shares_and_mirrors_limit_the_disks_that_may_fail(
+      String drives,
+      int mirrorCount,
+      boolean hasBackup,
+      int mayFail,
+      Finding.Level health,
+      boolean maySecondLeave) {
+    hasLocalDisks = true;
+    disks.replaceAll(
+        (id, disk) -> new StatusSnapshot.Disk(disk.status(), disk.deviceClass(), id.value(), true));
+    var ids = places.stream().map(DiskLocation::disk).toList();
+    var holders = new HashMap<UUID, String>();
+    for (int i = 0; i < 8; i++) {
+      holders.put(ids.get(i).value(), drives.substring(i, i + 1));
+    }
+    holders.values().removeIf("-"::equals);
+    var report = new ShareReport(true, 1, 4, holders, Set.of(), Optional.of("a"), Optional.empty());
+    trouble =
+        only(
+            all ->
+                all.keys =
+                    new KeyStatus(
+                        hasBackup,
+                        true,
+                        Optional.empty(),
+                        List.of(),
+                        false,
+                        1,
+                        Map.of(ShareReport.SINGLE_SERVER, report)));
+    replicas =
+        new Replicas.Single(
+            new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)),
+            Optional.empty());
+    var view = StatusView.of("", evaluated(), Optional.empty());
+    assertThat(view.classes().getFirst().tolerance().orElseThrow().remainingRedundancy())
+        .isEqualTo(mayFail);
+    assertThat(view.health()).isEqualTo(health);
+    assertThat(snapshot().dataFolders().obstacleToRelease(ids.get(1)).isEmpty())
+        .isEqualTo(maySecondLeave);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1", "3, 1"})
+  void disks_that_hold_a_majority_of_the_index_may_not_fail_together(int count, int mayFail) {
+    var reports = new HashMap<String, ShareReport>();
+    for (int i = 1; i <= 3; i++) {
+      replica("index-" + i, "az-" + i, i == 1, Duration.ZERO);
+      reports.put(
+          "index-" + i,
+          new ShareReport(
+              true,
+              1,
+              2,
+              Map.of(),
+              Set.of(),
+              i <= count ? Optional.of("a") : Optional.empty(),
+              Optional.empty()));
+    }
+    trouble =
+        only(
+            all ->
+                all.keys =
+                    new KeyStatus(true, true, Optional.empty(), List.of(), false, 1, reports));
+    assertThat(evaluated().kinds().values())
+        .extracting(snapshot().dataFolders()::remainingRedundancy)
+        .containsExactly(mayFail);
   }
 
   private static StatusSnapshot.Trouble withCertificate(Duration left) {

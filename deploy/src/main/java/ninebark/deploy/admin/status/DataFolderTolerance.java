@@ -1,0 +1,201 @@
+package ninebark.deploy.admin.status;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The failures that the contents of the data folders tolerate: the index and the secret files.
+ * Shards are useless without them, so they limit what {@link GroupTolerance} promises. Pure.
+ */
+record DataFolderTolerance(StatusSnapshot snapshot) {
+  /** The number of drives that may fail if a data folder is on one of them. */
+  private record Limit(int driveCount, String loss, String remedy) {}
+
+  private KeyStatus keys() {
+    return snapshot.trouble().keys();
+  }
+
+  private String machine(DiskLocation disk) {
+    return snapshot.hasLocalDisks() ? ShareReport.SINGLE_SERVER : disk.node();
+  }
+
+  private Optional<ShareReport> report(String machine) {
+    return Optional.ofNullable(keys().shares().get(machine));
+  }
+
+  private Stream<DiskLocation> soundDisks() {
+    return snapshot.map().disks().stream()
+        .filter(disk -> snapshot.disk(disk.disk()).status().state().isSound());
+  }
+
+  private UUID incarnation(DiskLocation disk) {
+    return snapshot.disk(disk.disk()).incarnation();
+  }
+
+  /** Returns the working disks without verified shares. Other disks have findings of their own. */
+  List<DiskLocation> disksWithoutShares() {
+    return soundDisks()
+        .filter(
+            disk ->
+                report(machine(disk))
+                    .filter(report -> !report.covers(incarnation(disk), keys().versionCount()))
+                    .isPresent())
+        .toList();
+  }
+
+  /** Returns the warnings about secret files and shares that are not repaired yet. */
+  List<Finding> gaps() {
+    var found = new ArrayList<Finding>();
+    new TreeMap<>(keys().shares())
+        .forEach(
+            (machine, report) ->
+                report
+                    .fault()
+                    .ifPresent(
+                        fault ->
+                            found.add(
+                                FindingText.SECRET_FILE_DAMAGED.with(
+                                    snapshot.hasLocalDisks() ? "this server" : machine, fault))));
+    var lacking = disksWithoutShares();
+    if (!lacking.isEmpty()) {
+      found.add(
+          FindingText.SHARES_MISSING.with(
+              Findings.name(lacking.getFirst(), snapshot.hasLocalDisks()),
+              lacking.size() == 1
+                  ? ""
+                  : " and " + Amounts.count(lacking.size() - 1, "other disk")));
+    }
+    return found;
+  }
+
+  /** Returns the number of disks that may fail now, counting shards, index and root key. */
+  int remainingRedundancy(GroupTolerance shards) {
+    return Math.min(
+        shards.remainingRedundancy(), limit().map(Limit::driveCount).orElse(Integer.MAX_VALUE));
+  }
+
+  /** Returns the explanation if fewer disks may fail than the shards alone would allow. */
+  Optional<Finding> explanation(Collection<GroupTolerance> kinds) {
+    return limit()
+        .filter(
+            limit -> kinds.stream().anyMatch(one -> one.remainingRedundancy() > limit.driveCount))
+        .map(
+            limit ->
+                limit.driveCount == 0 && snapshot.hasLocalDisks()
+                    ? FindingText.DATA_FOLDER_NEEDED.with(limit.loss)
+                    : FindingText.DATA_FOLDER_LIMITS.with(
+                        Amounts.count(limit.driveCount + 1, "drive"), limit.loss, limit.remedy));
+  }
+
+  private Optional<Limit> limit() {
+    var index =
+        indexLimit()
+            .map(
+                count ->
+                    new Limit(
+                        count,
+                        "the newest changes of the index",
+                        "no action is needed; to let more disks fail, keep the data folder on a drive of its own"));
+    var key =
+        keyLimit().map(count -> new Limit(count, "the root key", "ninebark keys backup FILE"));
+    return Stream.concat(key.stream(), index.stream())
+        .min(Comparator.comparingInt(Limit::driveCount));
+  }
+
+  private boolean hasDataOnDisk(String machine) {
+    return report(machine).flatMap(ShareReport::dataDrive).isPresent();
+  }
+
+  private Optional<Integer> indexLimit() {
+    return switch (snapshot.replicas()) {
+      case Replicas.Single(var mirrors, _) ->
+          hasDataOnDisk(ShareReport.SINGLE_SERVER)
+              ? Optional.of(
+                  (int) soundDisks().filter(disk -> mirrors.disks().contains(disk.disk())).count())
+              : Optional.empty();
+      case Replicas.Reported reported ->
+          reported
+              .groups(snapshot.trouble().partitions())
+              .filter(
+                  group ->
+                      group.all().stream().filter(one -> hasDataOnDisk(one.name())).count()
+                          > minority(group))
+              .map(DataFolderTolerance::minority)
+              .min(Comparator.naturalOrder());
+      case Replicas.Unavailable _ -> Optional.empty();
+    };
+  }
+
+  private static int minority(Replicas.Reported group) {
+    return (group.all().size() - 1) / 2;
+  }
+
+  /** Each member of a cluster has the whole key, so only a single server depends on its shares. */
+  private Optional<ShareReport> neededShares() {
+    return report(ShareReport.SINGLE_SERVER)
+        .filter(report -> report.threshold() > 0 && !keys().hasBackup());
+  }
+
+  private Stream<DiskLocation> holders(ShareReport report) {
+    return soundDisks().filter(disk -> report.holders().containsKey(incarnation(disk)));
+  }
+
+  private Optional<Integer> keyLimit() {
+    return neededShares()
+        .flatMap(report -> report.dataDrive().map(drive -> keyLimit(report, drive)));
+  }
+
+  /** In the worst case, the data folder fails first, and then the drives with the most shares. */
+  private int keyLimit(ShareReport report, String dataDrive) {
+    var byDrive =
+        holders(report)
+            .map(disk -> report.holders().get(incarnation(disk)))
+            .filter(drive -> !drive.equals(dataDrive))
+            .collect(Collectors.groupingBy(drive -> drive, Collectors.counting()));
+    var largestFirst = byDrive.values().stream().sorted(Comparator.reverseOrder()).toList();
+    long left = largestFirst.stream().mapToLong(Long::longValue).sum();
+    int survivedCount = 0;
+    while (left >= report.threshold()) {
+      left -= largestFirst.get(survivedCount++);
+    }
+    return survivedCount;
+  }
+
+  /** Returns the reason why the drive of a disk must not be taken out yet. */
+  Optional<String> obstacleToRelease(DiskId id) {
+    var disk = soundDisks().filter(one -> one.disk().equals(id)).findFirst();
+    if (disk.isEmpty()) {
+      return Optional.empty();
+    }
+    if (snapshot.replicas() instanceof Replicas.Single(var mirrors, _)
+        && mirrors.missingCount() > 0
+        && mirrors.disks().contains(id)) {
+      return Optional.of(
+          "the index needs its mirror on this disk until the other mirror is complete");
+    }
+    var machine = machine(disk.get());
+    var own =
+        report(machine).filter(report -> report.holders().containsKey(incarnation(disk.get())));
+    boolean isNeeded =
+        own.isPresent()
+            && (own.get().fault().isPresent()
+                || disksWithoutShares().stream().anyMatch(other -> machine(other).equals(machine))
+                || neededShares()
+                    .filter(report -> holders(report).count() <= report.threshold())
+                    .isPresent());
+    return isNeeded
+        ? Optional.of(
+            "the keys need their shares on this disk until the other disks have theirs; see 'ninebark status'")
+        : Optional.empty();
+  }
+}

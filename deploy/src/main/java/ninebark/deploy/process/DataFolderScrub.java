@@ -1,0 +1,27 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.util.List;
+import ninebark.metadata.IndexInspector;
+
+/** Scrubs what a store needs besides its shards: the secret files, the index and its mirrors. */
+record DataFolderScrub(StoreData data) implements IndexInspector {
+  @Override
+  public Inspection inspect() throws IOException {
+    data.secrets().ifPresent(SecretFiles::scrub);
+    if (data.replica.isEmpty()) {
+      return new Inspection(0, List.of());
+    }
+    var found = data.replica.get().inspect();
+    // A damaged replica cannot repair its mirrors, and the next start needs what is left of them.
+    if (found.damage().isEmpty() && data.mirrors.isPresent()) {
+      data.mirrors.get().scrub();
+    }
+    return found;
+  }
+
+  @Override
+  public boolean hasFoundDamage() {
+    return data.replica.filter(IndexInspector::hasFoundDamage).isPresent();
+  }
+}

@@ -1,0 +1,195 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.admin.status.ShareReport;
+import ninebark.deploy.setup.member.Machine;
+import ninebark.gateway.access.identities.Identities;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.AllBuckets;
+import ninebark.metadata.Command;
+import ninebark.metadata.Query;
+import ninebark.metadata.Report;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.Worker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps this machine's {@link SecretFiles} repaired, and collects what {@code status} says about
+ * the keys. Each member publishes its report in the index when the report changes. The index also
+ * remembers that the root key was copied, because one copy serves all machines.
+ *
+ * <p>Threads: one of its own; any thread reads the results.
+ */
+final class KeyUpkeep implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyUpkeep.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** The search for data reads the rows of all buckets. */
+  private static final int ROUNDS_PER_SEARCH = 60;
+
+  /** The time in which the owner of a new store can copy the root key without a warning. */
+  private static final Duration SETUP_TIME = Duration.ofHours(1);
+
+  /** From this feature level on, each member publishes a report. */
+  private static final int REPORTING_LEVEL = 3;
+
+  private static final String ROWS = "keys/";
+  private static final String SHARES = ROWS + "shares/";
+
+  /** The row with the number of versions that the root key had when it was last copied. */
+  private static final String COPIED = ROWS + "copied";
+
+  private final StoreData data;
+  private final Identities identities;
+  private final AllBuckets buckets;
+  private final InstantSource clock;
+  private final BackgroundLoop loop;
+  private volatile Map<String, ShareReport> published = Map.of();
+
+  /** True while members may run a release that publishes no report. */
+  private volatile boolean isUpgrading;
+
+  private volatile int copiedVersionCount;
+  private volatile boolean isBackupDue;
+  private long roundCount;
+
+  KeyUpkeep(StoreData data, Identities identities, AllBuckets buckets, InstantSource clock) {
+    this.data = data;
+    this.identities = identities;
+    this.buckets = buckets;
+    this.clock = clock;
+    loop = new BackgroundLoop("shares of the keys", Cost.CONSTANT, INTERVAL, this::run);
+  }
+
+  void start() {
+    loop.start();
+  }
+
+  private Duration run() {
+    data.secrets().ifPresent(SecretFiles::repairIfDue);
+    try {
+      var rows =
+          data.index.query(new Query.ListReports(ROWS)).stream()
+              .collect(Collectors.toMap(Report::name, Report::text));
+      if (data.member.isPresent()) {
+        exchangeReports(rows);
+      }
+      followBackup(rows);
+    } catch (IOException offline) {
+      // The last results stay, and 'status' reports the index.
+      LOG.debug("the state of the keys cannot be read from the index", offline);
+    }
+    return INTERVAL;
+  }
+
+  private void exchangeReports(Map<String, String> rows) throws IOException {
+    var reports = new HashMap<String, ShareReport>();
+    for (var name : members()) {
+      Optional.ofNullable(rows.get(SHARES + name))
+          .ifPresent(text -> reports.put(name, AdminJson.read(text, ShareReport.class)));
+    }
+    published = reports;
+    isUpgrading =
+        reports.size() < members().size()
+            && data.index.query(new Query.ReadFeatureLevel()) < REPORTING_LEVEL;
+    var own = data.secrets().orElseThrow().report();
+    if (!own.equals(reports.get(ownName()))) {
+      save(SHARES + ownName(), AdminJson.write(own));
+    }
+    if (reports.values().stream().anyMatch(other -> other.keyVersionCount() > versionCount())) {
+      // An idle member would otherwise learn of a rotation only with its next request.
+      var _ = identities.refresh();
+    }
+  }
+
+  private void followBackup(Map<String, String> rows) throws IOException {
+    copiedVersionCount = Integer.parseInt(rows.getOrDefault(COPIED, "0"));
+    int count = versionCount();
+    if (copiedVersionCount < count && !data.rootKey.isInEnvironment() && isCopied(count)) {
+      save(COPIED, Integer.toString(count));
+    }
+    if (!hasBackup() && roundCount++ % ROUNDS_PER_SEARCH == 0) {
+      isBackupDue = holdsDataAfterSetup();
+    }
+  }
+
+  /** The note beside the key describes its file, which lacks a new version until that is saved. */
+  private boolean isCopied(int count) {
+    synchronized (data.rootKeys) {
+      return count == versionCount() && data.rootKeys.save() && data.isRootKeySaved();
+    }
+  }
+
+  private boolean holdsDataAfterSetup() throws IOException {
+    var all = buckets.list();
+    if (all.stream()
+        .anyMatch(bucket -> bucket.created().plus(SETUP_TIME).isBefore(clock.instant()))) {
+      for (var bucket : all) {
+        if (data.index.query(new Query.MeasureUse(bucket.id())).objects() > 0) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private void save(String name, String text) throws IOException {
+    var _ = data.index.submit(new Command.SaveReport(new Report(name, text)));
+  }
+
+  private List<String> members() {
+    return data.member.stream()
+        .flatMap(own -> own.file.get().machines().members().stream())
+        .map(Machine::name)
+        .toList();
+  }
+
+  private String ownName() {
+    return data.member.map(own -> own.identity.node()).orElse(ShareReport.SINGLE_SERVER);
+  }
+
+  private int versionCount() {
+    return data.rootKeys.versions().size();
+  }
+
+  private boolean hasBackup() {
+    return copiedVersionCount >= versionCount() || data.isRootKeySaved();
+  }
+
+  /** Returns the state of the keys, with the parts that other workers know. */
+  KeyStatus status(Optional<String> serviceFault, List<String> deletions) {
+    var reports = new HashMap<>(published);
+    if (!isUpgrading) {
+      members().forEach(name -> reports.putIfAbsent(name, ShareReport.NONE));
+    }
+    data.secrets().ifPresent(own -> reports.put(ownName(), own.report()));
+    return new KeyStatus(
+        hasBackup(),
+        data.rootKeys.save(),
+        serviceFault,
+        deletions,
+        isBackupDue,
+        versionCount(),
+        reports);
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}

@@ -1,0 +1,247 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.status.ShareReport;
+import ninebark.deploy.setup.credentials.PrivateFile;
+import ninebark.deploy.setup.credentials.RootCredentials;
+import ninebark.deploy.setup.credentials.RootKey;
+import ninebark.deploy.setup.credentials.SharedSecret;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.shard.LocalDisks;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies and repairs the secret files of a data folder, and their shares on the machine's drives:
+ * the root key, the root credentials and the membership. The running server knows what the files
+ * must contain, so a damaged file never replaces good shares.
+ *
+ * <p>Threads: safe. The monitor of the root keys guards the state, because a rotation holds it when
+ * it calls this class.
+ */
+final class SecretFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(SecretFiles.class);
+
+  /** The files are read this often, unless that could wake sleeping drives. */
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  private final StoreData data;
+  private final LocalDisks local;
+  private final boolean hasDrives;
+  private final boolean disksMaySleep;
+  private final Drive dataDrive;
+  private final Path ownDisks;
+
+  /** The verified text of the root key's file, which saves requests to a key service. */
+  private Optional<String> keyText = Optional.empty();
+
+  private Optional<String> credentialsText = Optional.empty();
+  private Optional<Situation> verified = Optional.empty();
+  private Deadline nextReading = Deadline.after(INTERVAL);
+  private boolean isComplete;
+  private volatile ShareReport report = ShareReport.NONE;
+
+  /**
+   * The facts whose change calls for new shares.
+   *
+   * @param listedCount this machine's disks in the cluster map that are outside its data folder
+   */
+  private record Situation(Set<DiskLocation> sound, int listedCount, int keyVersionCount) {}
+
+  /** Repairs one file and its shares; the result is empty if the server does not use that file. */
+  private interface Repair {
+    Optional<SharedSecret.Verified> run(SharedSecret.Holders holders, boolean renews)
+        throws IOException;
+  }
+
+  SecretFiles(StoreData data, LocalDisks local, boolean disksMaySleep) throws IOException {
+    this.data = data;
+    this.local = local;
+    this.disksMaySleep = disksMaySleep;
+    hasDrives = DiskFolders.hasDrives(data.folder);
+    dataDrive = Drives.of(data.folder.root());
+    ownDisks = Path.of(Drives.of(data.folder.disks()).folder());
+  }
+
+  ShareReport report() {
+    return report;
+  }
+
+  /** Repairs everything if the disks or the root key have changed, or if the interval is over. */
+  void repairIfDue() {
+    synchronized (data.rootKeys) {
+      boolean isLate = nextReading.left().isZero() && !(disksMaySleep && isComplete);
+      if (isLate || !verified.equals(Optional.of(situation()))) {
+        repair(false);
+      }
+    }
+  }
+
+  void scrub() {
+    synchronized (data.rootKeys) {
+      repair(true);
+    }
+  }
+
+  private Situation situation() {
+    var sound = data.soundDisks(local);
+    var inside = sound.stream().filter(this::isInside).map(DiskLocation::disk).toList();
+    long listedCount =
+        data.map.get().disks().stream()
+            .filter(
+                disk ->
+                    data.member.map(own -> own.identity.node().equals(disk.node())).orElse(true))
+            .filter(disk -> !isInside(disk) && !inside.contains(disk.disk()))
+            .count();
+    return new Situation(Set.copyOf(sound), (int) listedCount, data.rootKeys.versions().size());
+  }
+
+  private boolean isInside(DiskLocation disk) {
+    return !hasDrives || folder(disk).startsWith(ownDisks);
+  }
+
+  private static Path folder(DiskLocation disk) {
+    return Path.of(disk.drive().folder());
+  }
+
+  private void repair(boolean renews) {
+    var now = situation();
+    var holders =
+        new SharedSecret.Holders(
+            now.sound.stream()
+                .filter(disk -> !isInside(disk))
+                .map(SecretFiles::folder)
+                .sorted()
+                .toList(),
+            now.listedCount);
+    if (now.keyVersionCount != report.keyVersionCount()) {
+      keyText = Optional.empty();
+    }
+    var faults = new ArrayList<String>();
+    var key = attempt(this::repairRootKey, holders, renews, faults);
+    var complete = new HashSet<>(holders.usable());
+    Stream.of(
+            key,
+            attempt(this::repairCredentials, holders, renews, faults),
+            attempt(this::repairMembership, holders, renews, faults))
+        .flatMap(Optional::stream)
+        .forEach(shares -> complete.retainAll(shares.disks()));
+
+    var drives = new HashMap<UUID, String>();
+    var exempt = new HashSet<UUID>();
+    var allDrives = new HashSet<String>();
+    for (var disk : now.sound) {
+      if (holders.usable().contains(folder(disk))) {
+        allDrives.add(name(disk.drive()));
+      } else {
+        exempt.add(disk.incarnation());
+      }
+      if (complete.contains(folder(disk))) {
+        drives.put(disk.incarnation(), name(disk.drive()));
+      }
+    }
+    report =
+        new ShareReport(
+            hasDrives,
+            now.keyVersionCount,
+            key.map(SharedSecret.Verified::threshold).orElse(0),
+            drives,
+            exempt,
+            Optional.of(name(dataDrive))
+                .filter(drive -> allDrives.size() > 1 && allDrives.contains(drive)),
+            faults.stream().findFirst());
+    isComplete = faults.isEmpty() && complete.size() == holders.usable().size();
+    verified = Optional.of(now);
+    nextReading = Deadline.after(INTERVAL);
+  }
+
+  private static String name(Drive drive) {
+    try {
+      return Drives.physicalName(drive);
+    } catch (IOException gone) {
+      return drive.device();
+    }
+  }
+
+  private Optional<SharedSecret.Verified> attempt(
+      Repair repair, SharedSecret.Holders holders, boolean renews, List<String> faults) {
+    try {
+      // Files in the mount point of a lost data folder would keep the next start from using it.
+      if (!DataFolder.exists(data.folder.root())) {
+        throw new IOException(data.folder.root() + ": the folder or its file FORMAT is gone");
+      }
+      return repair.run(holders, renews);
+    } catch (IOException failure) {
+      if (report.fault().isEmpty()) {
+        LOG.error("a secret file of the data folder cannot be repaired", failure);
+      }
+      faults.add(Failures.describe(failure));
+      return Optional.of(new SharedSecret.Verified(0, holders.count(), Set.of()));
+    }
+  }
+
+  private Optional<SharedSecret.Verified> repairRootKey(
+      SharedSecret.Holders holders, boolean renews) throws IOException {
+    var file = data.folder.root().resolve(RootKey.FILE);
+    if (data.rootKey.isInEnvironment()
+        || !data.rootKey
+            .file()
+            .toAbsolutePath()
+            .normalize()
+            .equals(file.toAbsolutePath().normalize())) {
+      return Optional.empty();
+    }
+    if (keyText.isEmpty() || !keyText.equals(PrivateFile.readIfPossible(file))) {
+      keyText = Optional.of(data.rootKey.repair(data.rootKeys));
+    }
+    return keyText.map(text -> DiskFolders.ROOT_KEY.store(text, holders, renews));
+  }
+
+  /**
+   * An operator may write new credentials for the next start, so any valid file counts. Without
+   * drives, deleting the file is the way to get new credentials.
+   */
+  private Optional<SharedSecret.Verified> repairCredentials(
+      SharedSecret.Holders holders, boolean renews) throws IOException {
+    var file = data.folder.credentials();
+    var found = PrivateFile.readIfPossible(file).filter(_ -> hasValidCredentials(file));
+    if (found.isPresent()) {
+      credentialsText = found;
+    } else if (hasDrives && credentialsText.isPresent()) {
+      PrivateFile.repair(file, credentialsText.get());
+    }
+    return credentialsText.map(text -> DiskFolders.CREDENTIALS.store(text, holders, renews));
+  }
+
+  private static boolean hasValidCredentials(Path file) {
+    try {
+      return RootCredentials.find(Map.of(), file).isPresent();
+    } catch (IOException damaged) {
+      return false;
+    }
+  }
+
+  private Optional<SharedSecret.Verified> repairMembership(
+      SharedSecret.Holders holders, boolean renews) throws IOException {
+    return data.member.isPresent()
+        ? Optional.of(data.member.get().file.repair(holders, renews))
+        : Optional.empty();
+  }
+}
