@@ -75,7 +75,9 @@ class ChangingDrivesIT {
       owner.admin().command("/scrub/start", Map.of());
       Await.await(Owner.TIMEOUT, () -> mirrors().size() == 2);
       Owner.upload(store.client(), "last");
-      assertThat(owner.awaitOk()).contains("the failure of 3 drives can lose");
+      assertThat(owner.awaitOk())
+          .as(store.json("/status").get("classes").toString())
+          .contains("the failure of 3 drives can lose");
       assertThat(store.json("/status").at("/classes/0/tolerance/remainingRedundancy").asInt())
           .isEqualTo(2);
       store.kill();

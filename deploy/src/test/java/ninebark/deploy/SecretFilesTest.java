@@ -141,8 +141,8 @@ class SecretFilesTest {
     assertThat(new ProcessBuilder("mkfifo", "-m", "600", pipe.toString()).start().waitFor())
         .isZero();
     var share = Files.createLink(drive.resolve("root.key.share-1"), pipe);
-    assertThat(owner.await(" at " + drive))
-        .contains("WARNING", "the shares of the keys are missing")
+    assertThat(owner.await("the shares of the keys are missing"))
+        .contains("WARNING", " at " + drive)
         .doesNotContain("any one machine may fail");
     assertThat(owner.pages().page("/health/redundant").statusCode()).isEqualTo(503);
     Await.await(

@@ -25,6 +25,7 @@ import ninebark.deploy.setup.credentials.SharedSecret;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
@@ -340,7 +341,10 @@ public final class DiskFolders {
       return;
     }
     var found =
-        identities(config).values().stream().map(DiskIdentity::disk).collect(Collectors.toSet());
+        Stream.concat(
+                identities(config).values().stream().map(DiskIdentity::disk),
+                FirstFolder.disksInside(data).stream().map(DiskLocation::disk))
+            .collect(Collectors.toSet());
     var listed =
         config.disks().stream()
             .flatMap(folder -> Stream.of(absolute(folder).toString(), Drives.of(folder).folder()))

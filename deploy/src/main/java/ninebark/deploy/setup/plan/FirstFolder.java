@@ -116,7 +116,7 @@ public final class FirstFolder {
             .allMatch(disk -> inside.contains(disk.disk()) || isInside(data, disk));
   }
 
-  private static List<DiskLocation> disksInside(DataFolder data) throws IOException {
+  static List<DiskLocation> disksInside(DataFolder data) throws IOException {
     return LocalDisks.findDisks(data.root(), data.cluster()).stream()
         .filter(disk -> isInside(data, disk))
         .toList();
