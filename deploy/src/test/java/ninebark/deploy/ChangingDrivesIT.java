@@ -75,11 +75,12 @@ class ChangingDrivesIT {
       owner.admin().command("/scrub/start", Map.of());
       Await.await(Owner.TIMEOUT, () -> mirrors().size() == 2);
       Owner.upload(store.client(), "last");
-      assertThat(owner.awaitOk())
-          .as(store.json("/status").get("classes").toString())
-          .contains("the failure of 3 drives can lose");
-      assertThat(store.json("/status").at("/classes/0/tolerance/remainingRedundancy").asInt())
-          .isEqualTo(2);
+      owner.awaitOk();
+      // Shards may still be on handoff disks, which lowers the number for a while.
+      owner.await("the failure of 3 drives can lose");
+      Await.await(
+          Owner.TIMEOUT,
+          () -> store.json("/status").at("/classes/0/tolerance/remainingRedundancy").asInt() == 2);
       store.kill();
       exchange(mirrors.getLast());
       exchange(drives.getLast());

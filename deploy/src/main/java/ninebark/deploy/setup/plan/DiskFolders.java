@@ -459,7 +459,7 @@ public final class DiskFolders {
     // The missing links of a lost data folder are no new disks.
     boolean isRestored = links(data).isEmpty() && !identities.isEmpty();
     var listed = identities.values().stream().map(DiskIdentity::disk).toList();
-    // Only the cluster map tells whether an unlisted disk of this store was removed or forgotten.
+    // Only the cluster map shows whether an unlisted disk of this store was removed or forgotten.
     unlink(
         data,
         config,
