@@ -843,7 +843,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                     .log(
                         "disk {} cannot store the set of index mirrors: {}",
                         disk.disk(),
-                        offline.getMessage());
+                        Failures.describe(offline));
               } finally {
                 storing.remove(disk.disk());
                 ended.run();

@@ -444,10 +444,10 @@ final class Findings {
   }
 
   private boolean hasSeveralDrives() {
-    return snapshot.replicas() instanceof Replicas.Single(var mirrors, _)
-            && snapshot.hasLocalDisks()
-        ? mirrors.hasOtherDevices()
-        : snapshot.map().disks().stream().map(snapshot::device).distinct().count() > 1;
+    if (snapshot.hasLocalDisks() && snapshot.replicas() instanceof Replicas.Single single) {
+      return single.mirrors().hasOtherDevices();
+    }
+    return snapshot.map().disks().stream().map(snapshot::device).distinct().count() > 1;
   }
 
   private void migrating() {
