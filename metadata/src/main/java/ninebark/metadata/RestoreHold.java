@@ -30,6 +30,7 @@ public record RestoreHold(Index index) {
   private static final String IDENTITY_EPOCH = "identity-epoch";
   private static final String LAST_BUCKET = "last-bucket";
   private static final String TIERS = "tier/";
+  private static final String LOST_WRITES = "lost-writes/";
   private static final String RECEIVED = "received/";
   private static final String BACKUP_MISSING = "recovery/backup-missing";
   private static final String RESUMED = "recovery/resumed";
@@ -54,13 +55,15 @@ public record RestoreHold(Index index) {
    * @param identityEpoch epoch of the newest identities that were restored, in the lost store
    * @param lastBucket highest bucket id of a source that had all buckets of the lost store
    * @param restoredTiers tiers whose catalogs are restored completely, so that they may be resumed
+   * @param lostWrites the index replicas that have found acknowledged writes to be lost
    */
   public record State(
       Optional<Scope> scope,
       boolean isUnfinished,
       long identityEpoch,
       long lastBucket,
-      Set<String> restoredTiers) {
+      Set<String> restoredTiers,
+      Set<String> lostWrites) {
     public boolean covers(Scope work) {
       return scope.filter(held -> held.compareTo(work) >= 0).isPresent();
     }
@@ -77,10 +80,15 @@ public record RestoreHold(Index index) {
         rows.containsKey(UNFINISHED),
         Long.parseLong(rows.getOrDefault(IDENTITY_EPOCH, "0")),
         Long.parseLong(rows.getOrDefault(LAST_BUCKET, "0")),
-        rows.keySet().stream()
-            .filter(name -> name.startsWith(TIERS))
-            .map(name -> name.substring(TIERS.length()))
-            .collect(Collectors.toCollection(TreeSet::new)));
+        namesAfter(TIERS, rows),
+        namesAfter(LOST_WRITES, rows));
+  }
+
+  private static Set<String> namesAfter(String prefix, Map<String, String> rows) {
+    return rows.keySet().stream()
+        .filter(name -> name.startsWith(prefix))
+        .map(name -> name.substring(prefix.length()))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /**
@@ -95,6 +103,16 @@ public record RestoreHold(Index index) {
         return false;
       }
     };
+  }
+
+  /**
+   * Returns the creation time before which an unreferenced stripe may be erased. While writes are
+   * lost, none may, because it could be the data of such a write.
+   */
+  public long orphanWatermark() throws IOException {
+    return state().lostWrites().isEmpty()
+        ? index.query(new Query.ReadLowestGcWatermark())
+        : Long.MIN_VALUE;
   }
 
   /** Returns the held buckets. Without a hold, that costs one lookup. */
@@ -119,6 +137,12 @@ public record RestoreHold(Index index) {
   /** Places the hold, or widens it. This must come before {@link #hold} of any bucket. */
   public void place(Scope scope) throws IOException {
     save(ROWS + scope.name(), YES);
+  }
+
+  /** Holds the store, because a replica has found that the index lost writes. */
+  public void placeForLostWrites(String replica) throws IOException {
+    place(Scope.DISKS);
+    save(ROWS + LOST_WRITES + replica, YES);
   }
 
   /** Holds a bucket, or replaces the record of its hold. */

@@ -25,7 +25,7 @@ import ninebark.storagenode.file.Folders;
  * installed   text: "ninebark-index-installed 1", "term N", "index N", crc32c: once the rows have
  *             reached this position, the log may lack all entries up to it
  * hard-state, checkpoints/, incoming/, rows.new/, resync, joined, newcomer, partitions/,
- * started-partitions/
+ * started-partitions/, committed, drive-positions, kept/
  *             only of replicas with a network: see {@link ninebark.metadata.raft}
  * </pre>
  */

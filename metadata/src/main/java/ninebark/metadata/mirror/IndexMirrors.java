@@ -33,8 +33,6 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.folder.RestoredIndex;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
-import ninebark.metadata.rows.EntryFormat;
-import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.IndexStateMachine;
 import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.Deadline;
@@ -533,16 +531,13 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   private static void apply(MirrorLog.Entry entry, RocksRowStore store) throws IOException {
     var position = new AppliedPosition(0, entry.index());
+    store.write(IndexStateMachine.changesOf(bytes(entry), store.live()), position);
+  }
+
+  private static byte[] bytes(MirrorLog.Entry entry) {
     var bytes = new byte[entry.content().remaining()];
     entry.content().get(bytes);
-    // Entries of Raft itself are empty.
-    var changes =
-        bytes.length > 0
-                && IndexStateMachine.evaluate(EntryFormat.decode(bytes), store.live())
-                    instanceof IndexStateMachine.Outcome.Evaluated evaluated
-            ? evaluated.changes()
-            : new Draft(store.live());
-    store.write(changes, position);
+    return bytes;
   }
 
   /**
@@ -552,16 +547,19 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    * @param lastOwn index of the last entry in the replica's log
    * @param timeout time after which the replica's device is given up
    * @param panic called if the replica's own device does not respond, but a mirror has the index
+   * @return the entry that only a mirror has. The caller must propose it again, because a crash
+   *     before its acknowledgement looks the same as a revert of the replica's drive after it
    * @throws DamagedIndexException if the replica is an old copy of itself
    */
-  public synchronized void begin(
+  public synchronized Optional<byte[]> begin(
       MirroredRows rows, long lastOwn, Duration timeout, Consumer<Throwable> panic)
       throws IOException {
     mirrorTimeout = timeout.dividedBy(2).plus(spinUpTime);
     last = rows.applied().index();
     var usable = new ArrayList<DiskLocation>();
+    var unknown = new ArrayList<byte[]>();
     for (var disk : disks.get()) {
-      if (set.disks().contains(disk.disk()) && isComplete(disk, lastOwn)) {
+      if (set.disks().contains(disk.disk()) && isComplete(disk, lastOwn, unknown)) {
         usable.add(disk);
       }
     }
@@ -580,19 +578,31 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                 .daemon()
                 .name("index-device-check")
                 .unstarted(() -> checkHome(timeout, panic)));
+    return unknown.stream().findFirst();
   }
 
-  /** Returns true if a mirror has all entries that the replica has applied. */
-  private boolean isComplete(DiskLocation disk, long lastOwn) throws DamagedIndexException {
+  /**
+   * Returns true if a mirror has all entries that the replica has applied.
+   *
+   * @param unknown receives the entry that the replica's log lacks
+   */
+  private boolean isComplete(DiskLocation disk, long lastOwn, List<byte[]> unknown)
+      throws DamagedIndexException {
     MirrorLog.End end;
+    boolean hasLaterBase;
     try {
+      hasLaterBase = Mirror.baseIndex(Mirror.requireBase(mirrorFolder(disk))) > lastOwn;
       end = Mirror.end(mirrorFolder(disk), lastOwn);
+      if (end.unknownCount() == IndexFolder.ENTRIES_IN_FLIGHT && !hasLaterBase) {
+        var _ = MirrorLog.read(mirrorFolder(disk), lastOwn, entry -> unknown.add(bytes(entry)));
+        unknown.removeIf(entry -> entry.length == 0);
+      }
     } catch (IOException damaged) {
       LOG.warn("the index mirror on disk {} is created again", disk.disk(), damaged);
       return false;
     }
-    // A crash may leave the last entry in a mirror only; it was never acknowledged.
-    if (end.unknownCount() > IndexFolder.ENTRIES_IN_FLIGHT) {
+    // A crash may leave the last entry in a mirror only.
+    if (end.unknownCount() > IndexFolder.ENTRIES_IN_FLIGHT || hasLaterBase) {
       throw new DamagedIndexException(
           "its log ends at entry %d, but disk %s has a mirror with %d later ones: it is an old copy"
               .formatted(lastOwn, disk.disk(), end.unknownCount()));

@@ -497,11 +497,11 @@ final class Mirror implements AutoCloseable {
         log.unknownCount() + Math.clamp(base - known, 0, Integer.MAX_VALUE / 2));
   }
 
-  private static long baseIndex(Path base) {
+  static long baseIndex(Path base) {
     return Long.parseLong(base.getFileName().toString().substring(BASE.length()));
   }
 
-  private static Path requireBase(Path folder) throws IOException {
+  static Path requireBase(Path folder) throws IOException {
     return base(folder)
         .orElseThrow(() -> new DamagedIndexException(folder + ": found no base of the index"));
   }

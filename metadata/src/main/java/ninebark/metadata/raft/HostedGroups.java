@@ -81,6 +81,11 @@ final class HostedGroups implements StateMachine.Registry {
     return served(request).votes;
   }
 
+  /** Returns the guard that must admit a request, or fails like {@link #hardState}. */
+  RevertGuard guard(RaftRpcRequestProto request) throws ServerNotReadyException {
+    return served(request).stateMachine.guard();
+  }
+
   /** Returns the receiver of a snapshot, or fails like {@link #hardState}. */
   IncomingSnapshots snapshots(RaftRpcRequestProto request) throws ServerNotReadyException {
     return served(request).snapshots;

@@ -1,5 +1,6 @@
 package ninebark.metadata.raft;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -18,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.AppliedPosition;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,6 +143,36 @@ final class LogInspector {
       findDamage(segment, bytes, applied).ifPresent(damage::add);
     }
     return read;
+  }
+
+  /** Receives the entries of a log in their order. */
+  interface Reader {
+    void read(LogEntryProto entry) throws IOException;
+  }
+
+  /** Reads the entries after an index, from the log of a replica that does not run. */
+  static void read(Path folder, long after, Reader reader) throws IOException {
+    long next = after + 1;
+    for (var segment : segments(folder)) {
+      if (segment.first > next) {
+        throw damaged(segment, 0, "entry " + next + " is missing before it");
+      }
+      var bytes = Files.readAllBytes(segment.file);
+      for (var found = nextValidEntry(bytes, HEADER.length, -1);
+          found.isPresent();
+          found = nextValidEntry(bytes, found.get().end, -1)) {
+        var entry = found.get();
+        if (entry.index > next) {
+          throw damaged(segment, entry.offset, "entry " + next + " is damaged");
+        }
+        if (entry.index == next) {
+          reader.read(
+              LogEntryProto.parseDelimitedFrom(
+                  new ByteArrayInputStream(bytes, entry.offset, entry.end - entry.offset)));
+          next++;
+        }
+      }
+    }
   }
 
   private static Optional<String> findDamage(

@@ -14,6 +14,7 @@ import ninebark.metadata.IndexInspector;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
+import ninebark.metadata.RestoreHold;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
@@ -192,6 +193,9 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       case HEALTHY -> {
         if (index.isEmpty() || (wasInvited && index.get().hasStopped())) {
           openUnlessDamaged();
+        } else if (index.get().hasEntriesThatGroupLost()) {
+          index.get().markDamaged();
+          state = State.DAMAGED;
         } else if (index.get().isLeader() && !index.get().bounds().hasEnded()) {
           lead(index.get());
         }
@@ -250,6 +254,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       if (isMember) {
         SelfRepairingIndex.requireHealthyMajority(members, server.id());
       }
+      keepIfLost(members);
       if (index.isEmpty() && !IndexFolder.hasLog(path)) {
         // It may have lost its hard state, too.
         standing = Optional.of(members.standing(server.id()));
@@ -270,6 +275,13 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);
     state = isMember ? State.EMPTIED : State.RESYNCING;
+  }
+
+  private void keepIfLost(IndexMembers members) throws IOException {
+    if (LogComparison.isLost(
+        CommitFile.read(path), members, server.id())) {
+      server.root().kept().begin(group);
+    }
   }
 
   private void finishResync(RaftIndex resyncing) throws IOException {
@@ -305,7 +317,10 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   private void deleteIfUnused() throws IOException {
     if (mergedNanos.isPresent()) {
       var referralTime = server.options().limits().submitTimeout().multipliedBy(REFERRAL_FACTOR);
-      if (System.nanoTime() - mergedNanos.getAsLong() > referralTime.toNanos()) {
+      if (mayBeOfLostSplit()) {
+        server.root().kept().begin(group);
+        delete("is unknown to the index");
+      } else if (System.nanoTime() - mergedNanos.getAsLong() > referralTime.toNanos()) {
         delete("was merged");
       }
       return;
@@ -318,9 +333,18 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       stop();
       state = state == State.HEALTHY ? state : State.DAMAGED;
       if (currentMembers().filter(this::isWithoutThis).isPresent()) {
+        try (var others = server.connect(group)) {
+          keepIfLost(others);
+        }
         delete("has moved to other servers");
       }
     }
+  }
+
+  /** A partition that the index does not know was merged, unless the index has lost its split. */
+  private boolean mayBeOfLostSplit() throws IOException {
+    return index.filter(own -> own.bounds().hasEnded()).isEmpty()
+        && !new RestoreHold(server.root()).state().lostWrites().isEmpty();
   }
 
   private boolean isWithoutThis(PartitionUse.Members members) {
@@ -342,9 +366,11 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   private void delete(String reason) throws IOException {
     stop();
+    server.root().kept().finish(path, server.id(), group);
     folders.delete(group);
+    server.options().drives().forget(group);
     state = State.DELETED;
-    LOG.info("index replica in {}: deleted, because its partition {}", path, reason);
+    LOG.info("index replica in {}: removed, because its partition {}", path, reason);
   }
 
   @Override

@@ -64,6 +64,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   private final FreeSpaceGuard freeSpace;
   private final DivergenceCheck divergence;
+  private final Optional<RevertGuard> guard;
   private final IndexMetrics metrics;
 
   /** True unless the replica is damaged or being resynced. */
@@ -77,8 +78,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       ReplicaRows rows,
       RaftReplica replica,
       ReplicaRole role,
+      Optional<RevertGuard> guard,
       IndexMetrics metrics)
       throws IOException {
+    this.guard = guard;
     this.options = options;
     this.folder = folder;
     this.rows = rows;
@@ -162,7 +165,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       Consumer<Throwable> panic)
       throws IOException {
     return open(
-        path, replicaMembership, false, new ReplicaOptions(config, memory, clock, registry, panic));
+        path,
+        replicaMembership,
+        false,
+        new ReplicaOptions(config, memory, clock, registry, panic, DrivePositions.none()));
   }
 
   /**
@@ -198,8 +204,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         hardState.requireLog();
       }
       hardState.check();
+      var kept = root.map(RaftIndex::kept).orElse(new KeptReplicas(path));
       if (resync) {
-        ReplicaResync.deleteData(folder);
+        ReplicaResync.deleteData(folder, kept);
+        options.drives().forget(folder.group());
       } else if (hardState.exists() && ReplicaRows.areMissing(folder)) {
         LogInspector.requireBeginning(folder.segments());
       }
@@ -221,34 +229,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         if (partitions.isPresent()) {
           partitions.get().complete(rows);
         }
-        var stateMachine =
-            new RatisStateMachine(
-                rows,
-                new Checkpoints(folder),
-                hardState,
-                membership,
-                partitions,
-                options.features(),
-                options.panic());
-        if (membership.indexMirrors().isPresent()) {
-          var mirrors = membership.indexMirrors().get();
-          mirrors.begin(rows, last, options.limits().deviceTimeout(), options.panic());
-        }
-        var replica =
-            root.isPresent()
-                ? root.get().replica.startBeside(folder, membership, hardState, stateMachine)
-                : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
-        try {
-          var metrics = new IndexMetrics(options.registry());
-          var role = role(membership, replica, partitions, root, metrics);
-          var index = new RaftIndex(options, folder, rows, replica, role, metrics);
-          index.isTrusted = !resync;
-          index.start(stateMachine, membership);
-          return index;
-        } catch (IOException | RuntimeException e) {
-          replica.close();
-          throw e;
-        }
+        return startReplica(
+            new Opened(rows, hardState, last, kept), membership, partitions, options, root);
       } catch (IOException | RuntimeException e) {
         configured.indexMirrors().ifPresent(IndexMirrors::end);
         rows.close();
@@ -256,6 +238,66 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       }
     } catch (IOException | RuntimeException e) {
       folder.close();
+      throw e;
+    }
+  }
+
+  /** The checked files of a replica, with the index of its last entry. */
+  private record Opened(ReplicaRows rows, HardState hardState, long last, KeptReplicas kept) {}
+
+  private static RaftIndex startReplica(
+      Opened files,
+      ReplicaMembership membership,
+      Optional<Partitions> partitions,
+      ReplicaOptions options,
+      Optional<RaftIndex> root)
+      throws IOException {
+    var rows = files.rows;
+    var folder = rows.folder();
+    var hardState = files.hardState;
+    var mirrors = membership.indexMirrors();
+    var onlyMirrored =
+        mirrors.isPresent()
+            ? mirrors
+                .get()
+                .begin(rows, files.last, options.limits().deviceTimeout(), options.panic())
+            : Optional.<byte[]>empty();
+    var guard =
+        membership instanceof ReplicaMembership.Standalone
+            ? Optional.<RevertGuard>empty()
+            : Optional.of(new RevertGuard(rows, hardState, files.kept, options));
+    try {
+      var stateMachine =
+          new RatisStateMachine(
+              rows,
+              new Checkpoints(folder),
+              hardState,
+              membership,
+              partitions,
+              guard,
+              options.features(),
+              options.panic());
+      var replica =
+          root.isPresent()
+              ? root.get().replica.startBeside(folder, membership, hardState, stateMachine)
+              : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
+      try {
+        var _ = onlyMirrored.map(entry -> replica.propose(entry).join());
+        var metrics = new IndexMetrics(options.registry());
+        var role = role(membership, replica, partitions, root, metrics);
+        if (role instanceof Member member) {
+          replica.startGuard(member.peers().members(), files.last);
+        }
+        var index = new RaftIndex(options, folder, rows, replica, role, guard, metrics);
+        index.isTrusted = hardState.mayVote();
+        index.start(stateMachine, membership);
+        return index;
+      } catch (IOException | RuntimeException e) {
+        replica.close();
+        throw e;
+      }
+    } catch (IOException | RuntimeException e) {
+      guard.ifPresent(RevertGuard::close);
       throw e;
     }
   }
@@ -479,7 +521,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private byte[] respondWithLevel(Query.ReadReplicaFeatureLevel query) {
     return QueryResponseFormat.encode(
         query,
-        isTrusted
+        isTrusted && !isReverted()
             ? new Response.Success<>((long) options.features().level())
             : new Response.Failure<>("this replica is damaged or being resynced"));
   }
@@ -534,6 +576,21 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     } catch (IOException | RuntimeException e) {
       return QueryResponseFormat.encode(query, new Response.Failure<>(Failures.describe(e)));
     }
+  }
+
+  /** Returns true while this replica lacks entries that it had; see {@link RevertGuard}. */
+  boolean isReverted() {
+    return guard.filter(RevertGuard::isReverted).isPresent();
+  }
+
+  /** Returns true if the group has continued without entries that this replica has committed. */
+  boolean hasEntriesThatGroupLost() {
+    return guard.filter(RevertGuard::hasDiverged).isPresent();
+  }
+
+  /** Returns the kept replicas of this server; only the root partition has them. */
+  KeptReplicas kept() {
+    return new KeptReplicas(folder.path());
   }
 
   /** Stops reporting this replica as healthy to the others. */
@@ -752,6 +809,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     rows.stopShrinking();
     freeSpace.close();
     batcher.close();
+    guard.ifPresent(RevertGuard::stop);
     if (role instanceof Member member) {
       member.peers().members().close();
     }
@@ -763,6 +821,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       replica.close();
     } finally {
       mirrors().ifPresent(IndexMirrors::end);
+      guard.ifPresent(RevertGuard::close);
       metrics.close();
       try {
         rows.close(options.limits().drainTimeout());

@@ -556,14 +556,29 @@ final class RaftReplica implements AutoCloseable {
                 () -> LeaderCheck.response(division, Optional.of(settings)),
                 Thread::startVirtualThread);
     if (isRoot) {
-      serve(
-          Kind.TERM,
+      serveTerm(
           _ -> CompletableFuture.completedFuture(LeaderCheck.response(division, Optional.empty())));
       serve(Kind.SETTINGS, withSettings);
     } else {
-      serve(Kind.TERM, withSettings);
+      serveTerm(withSettings);
     }
     serve(Kind.ENTRY, this::proposeForClient);
+  }
+
+  /** A request for the term that has a body is a {@link LogComparison}. */
+  private void serveTerm(ReplicaService.Handler term) {
+    serve(
+        Kind.TERM,
+        body ->
+            body.length == 0
+                ? term.respond(body)
+                : CompletableFuture.supplyAsync(
+                    () -> stateMachine.guard().respond(body), Thread::startVirtualThread));
+  }
+
+  /** See {@link RevertGuard#start}. */
+  void startGuard(IndexMembers members, long lastIndex) throws IOException {
+    stateMachine.guard().start(division, members, lastIndex);
   }
 
   private CompletableFuture<byte[]> proposeForClient(byte[] entry) {

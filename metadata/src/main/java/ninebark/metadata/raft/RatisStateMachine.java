@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,6 +56,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final boolean isStandalone;
   private final Optional<IndexMirrors> mirrors;
   private final Optional<Partitions> partitions;
+  private final Optional<RevertGuard> guard;
   private final Features features;
   private final Consumer<Throwable> panic;
   private final AtomicLong bytesSinceSnapshot = new AtomicLong();
@@ -68,6 +70,7 @@ final class RatisStateMachine extends BaseStateMachine {
    * @param membership a standalone replica needs no checkpoints; its mirrors must have an entry
    *     before it is applied
    * @param partitions creates those that are split from this partition
+   * @param guard present in a group
    */
   RatisStateMachine(
       ReplicaRows rows,
@@ -75,8 +78,10 @@ final class RatisStateMachine extends BaseStateMachine {
       HardState hardState,
       ReplicaMembership membership,
       Optional<Partitions> partitions,
+      Optional<RevertGuard> guard,
       Features features,
       Consumer<Throwable> panic) {
+    this.guard = guard;
     this.features = features;
     this.partitions = partitions;
     this.rows = rows;
@@ -124,7 +129,28 @@ final class RatisStateMachine extends BaseStateMachine {
     super.initialize(server, groupId, storage);
     getLifeCycle().startAndTransition(() -> {}, IOException.class);
     publishSnapshot();
+    loadHistory();
     setLastAppliedTermIndex(termIndex(rows.applied()));
+  }
+
+  /** Returns the guard of a member of a group. */
+  RevertGuard guard() {
+    return guard.orElseThrow();
+  }
+
+  private void loadHistory() throws IOException {
+    if (guard.isPresent()) {
+      guard.get().history().load();
+    }
+  }
+
+  /** Writes the changes of an entry; returns true if it split this partition. */
+  private boolean writeRows(LogEntryProto entry, List<Command<?>> commands, Draft changes)
+      throws IOException {
+    if (guard.isPresent()) {
+      guard.get().history().add(LogHistory.EntryId.of(entry), commands, changes);
+    }
+    return rows.write(changes, new AppliedPosition(entry.getTerm(), entry.getIndex()));
   }
 
   private static TermIndex termIndex(AppliedPosition position) {
@@ -196,7 +222,7 @@ final class RatisStateMachine extends BaseStateMachine {
           switch (IndexStateMachine.evaluate(decoded, store.live())) {
             case IndexStateMachine.Outcome.Evaluated(var replies, var changes, var failures) -> {
               failures.forEach(failure -> log(failure, position));
-              if (rows.write(changes, position)) {
+              if (writeRows(entry, decoded.commands(), changes)) {
                 var _ = partitions.orElseThrow().create(rows).exceptionally(this::cannotSplit);
               } else if (!rows.bounds().equals(before)) {
                 partitions.orElseThrow().changed(before, rows.bounds());
@@ -205,7 +231,7 @@ final class RatisStateMachine extends BaseStateMachine {
               yield new EntryOutcome.Replies(replies, began - received, System.nanoTime() - began);
             }
             case IndexStateMachine.Outcome.RepliesExpired() -> {
-              rows.write(new Draft(store.live()), position);
+              writeRows(entry, List.of(), new Draft(store.live()));
               yield new EntryOutcome.RepliesExpired();
             }
           };
@@ -241,7 +267,8 @@ final class RatisStateMachine extends BaseStateMachine {
     // An internal entry of Raft changes no rows, but the applied position must have no gap.
     try {
       requireMirrored(index, new byte[0]);
-      rows.write(new Draft(rows.store().live()), new AppliedPosition(term, index));
+      var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index).build();
+      writeRows(entry, List.of(), new Draft(rows.store().live()));
       updateLastAppliedTermIndex(term, index);
       rows.signalApplied();
     } catch (IOException | RuntimeException e) {
@@ -342,6 +369,7 @@ final class RatisStateMachine extends BaseStateMachine {
       rows.replace(received.folder(), received.position());
       Upgrade.requireKnown("index", rows.read(new Query.ReadFeatureLevel()), features.level());
       publishSnapshot();
+      loadHistory();
       setLastAppliedTermIndex(termIndex(rows.applied()));
       bytesSinceSnapshot.set(0);
       getLifeCycle().startAndTransition(() -> {}, IOException.class);

@@ -18,6 +18,7 @@ import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -202,7 +203,13 @@ final class ReplicaConnection implements AutoCloseable {
     Stream(Link owner, Kind kind) {
       this.owner = owner;
       this.kind = kind;
-      this.call = owner.channel.newCall(ReplicaService.method(kind), CallOptions.DEFAULT);
+      // gRPC would cancel the stream at the end of the call that this thread is serving.
+      var served = Context.ROOT.attach();
+      try {
+        this.call = owner.channel.newCall(ReplicaService.method(kind), CallOptions.DEFAULT);
+      } finally {
+        Context.ROOT.detach(served);
+      }
       var headers = new Metadata();
       headers.put(ReplicaService.GROUP, group.toString());
       call.start(this, headers);

@@ -22,14 +22,16 @@ record ReplicaOptions(
     MeterRegistry registry,
     Consumer<Throwable> panic,
     Features features,
-    Partitions.Observer observer) {
+    Partitions.Observer observer,
+    DrivePositions drives) {
   ReplicaOptions(
       IndexLimits limits,
       RocksMemory memory,
       InstantSource clock,
       MeterRegistry registry,
-      Consumer<Throwable> panic) {
-    this(limits, memory, clock, registry, panic, Features.OF_THIS_BUILD, _ -> {});
+      Consumer<Throwable> panic,
+      DrivePositions drives) {
+    this(limits, memory, clock, registry, panic, Features.OF_THIS_BUILD, _ -> {}, drives);
   }
 
   /** Returns the options of the data partition's replica in this folder. It exports no metrics. */
@@ -41,6 +43,7 @@ record ReplicaOptions(
         new SimpleMeterRegistry(),
         failure -> panic.accept(PartitionReplica.recordDamage(folder, failure)),
         features,
-        observer);
+        observer,
+        drives);
   }
 }

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
@@ -124,20 +126,28 @@ final class ReplicaResync {
     Folders.sync(path);
   }
 
-  /** Deletes the damaged files, and all that depend on them. */
-  static void deleteData(IndexFolder folder) throws IOException {
-    for (var part : ReplicaRows.allPaths(folder)) {
+  /** Deletes the damaged files and all that depend on them, unless they must be kept. */
+  static void deleteData(IndexFolder folder, KeptReplicas kept) throws IOException {
+    kept.finish(folder);
+    for (var part : dataFiles(folder)) {
       Folders.delete(part);
     }
     Folders.delete(folder.checkpoints());
     Folders.delete(folder.incoming());
     if (Files.isDirectory(folder.segments())) {
-      try (var files = Files.newDirectoryStream(folder.segments(), "{log_*,raft-meta.conf}")) {
-        for (var file : files) {
-          Files.delete(file);
-        }
-      }
       Folders.sync(folder.segments());
     }
+  }
+
+  /** Returns the rows, the log and the last commit of a replica. Some of them may not exist. */
+  static List<Path> dataFiles(IndexFolder folder) throws IOException {
+    var all = new ArrayList<>(ReplicaRows.allPaths(folder));
+    if (Files.isDirectory(folder.segments())) {
+      try (var files = Files.newDirectoryStream(folder.segments(), "{log_*,raft-meta.conf}")) {
+        files.forEach(all::add);
+      }
+    }
+    all.add(CommitFile.path(folder.path()));
+    return all;
   }
 }

@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -76,6 +77,18 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     RaftIndex open(boolean resync) throws IOException {
       return RaftIndex.open(path, replicaMembership, resync, options);
     }
+
+    /** Marks the replica for a resync, which keeps its files if the others lack its entries. */
+    void beginResync() throws IOException {
+      try (var members = members(replicaMembership)) {
+        if (LogComparison.isLost(
+            CommitFile.read(path), members, replicaMembership.replicaId())) {
+          new KeptReplicas(path).begin(replicaMembership.groupId());
+        }
+      }
+      ReplicaResync.begin(path);
+      LOG.warn("index replica in {}: resyncing from the other replicas", path);
+    }
   }
 
   private SelfRepairingIndex(Opening opening, Consumer<Throwable> panic) throws IOException {
@@ -102,6 +115,21 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       MeterRegistry registry,
       Consumer<Throwable> panic)
       throws IOException {
+    return open(
+        path, replicaMembership, config, memory, clock, registry, panic, DrivePositions.none());
+  }
+
+  /** Opens the replica of a process that also has disks. */
+  public static SelfRepairingIndex open(
+      Path path,
+      ReplicaMembership replicaMembership,
+      IndexLimits config,
+      RocksMemory memory,
+      InstantSource clock,
+      MeterRegistry registry,
+      Consumer<Throwable> panic,
+      DrivePositions drives)
+      throws IOException {
     Consumer<Throwable> recordingPanic =
         failure -> {
           recordDamage(path, replicaMembership, failure);
@@ -111,7 +139,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         new Opening(
             path,
             replicaMembership,
-            new ReplicaOptions(config, memory, clock, registry, recordingPanic));
+            new ReplicaOptions(config, memory, clock, registry, recordingPanic, drives));
     var index = new SelfRepairingIndex(opening, panic);
     if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
       index.repairLoop.start();
@@ -155,6 +183,9 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         ReplicaResync.join(folder, standing, false);
       }
     }
+    if (!(opening.replicaMembership instanceof ReplicaMembership.Standalone)) {
+      opening.options.drives().load(Files.createDirectories(opening.path));
+    }
     if (!ReplicaResync.isPending(opening.path)) {
       try {
         return opening.open(false);
@@ -171,15 +202,12 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
           throw withAdvice(opening.path, damage);
         }
         LOG.error("this replica of the index is damaged", damage);
-        awaitHealthyMajority(opening.replicaMembership, damage);
+        awaitResync(opening, damage);
       }
     } else {
-      awaitHealthyMajority(
-          opening.replicaMembership,
-          new DamagedIndexException("the replica was found damaged before"));
+      awaitResync(opening, new DamagedIndexException("the replica was found damaged before"));
     }
-    ReplicaResync.begin(opening.path);
-    LOG.warn("index replica in {}: resyncing from the other replicas", opening.path);
+
     return opening.open(true);
   }
 
@@ -213,12 +241,14 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         damage);
   }
 
-  private static void awaitHealthyMajority(
-      ReplicaMembership replicaMembership, DamagedIndexException damage) throws IOException {
+  /** Begins the resync as soon as the other replicas allow it. */
+  private static void awaitResync(Opening opening, DamagedIndexException damage)
+      throws IOException {
     long deadline = System.nanoTime() + OTHERS_TIMEOUT.toNanos();
     while (true) {
       try {
-        requireHealthyMajority(replicaMembership);
+        requireHealthyMajority(opening.replicaMembership);
+        opening.beginResync();
         return;
       } catch (IOException failure) {
         if (System.nanoTime() - deadline > 0) {
@@ -286,6 +316,11 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   }
 
   private Duration run() throws IOException {
+    opening.options.drives().save();
+    if (state == State.HEALTHY && replica.hasEntriesThatGroupLost()) {
+      replica.markDamaged();
+      state = State.DAMAGED;
+    }
     if (state == State.DAMAGED) {
       try {
         requireHealthyMajority(opening.replicaMembership);
@@ -297,12 +332,12 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
             failure.getMessage());
         return RETRY_INTERVAL;
       }
-      ReplicaResync.begin(opening.path);
-      LOG.warn("index replica in {}: resyncing from the other replicas", opening.path);
+      opening.beginResync();
       reopen(true);
       state = State.EMPTIED;
     }
     // Only this thread replaces the replica.
+    replica.kept().report(replica, opening.replicaMembership.replicaId(), opening.options.clock());
     if (state == State.EMPTIED) {
       replica.restartElection();
       state = State.RESYNCING;
@@ -482,9 +517,9 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     }
   }
 
-  /** Returns true while the replica is damaged or being resynced. */
+  /** Returns true while the replica is damaged, reverted or being resynced. */
   boolean isBeingRepaired() {
-    return state != State.HEALTHY;
+    return state != State.HEALTHY || replica.isReverted();
   }
 
   @Override
@@ -493,6 +528,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     lock.writeLock().lock();
     try {
       replica.close();
+      opening.options.drives().finish(Deadline.after(MAX_SILENCE));
     } finally {
       lock.writeLock().unlock();
     }

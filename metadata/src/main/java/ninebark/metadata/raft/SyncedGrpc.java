@@ -30,8 +30,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Ratis' gRPC transport with four changes, and with {@link Votes} and {@link IncomingSnapshots}.
- * Ratis creates it from this class's name.
+ * Ratis' gRPC transport with four changes, and with {@link Votes}, {@link RevertGuard} and {@link
+ * IncomingSnapshots}. Ratis creates it from this class's name.
  *
  * <p>A response is sent only after the term and vote that it contains are durable. A candidate's
  * vote for itself is saved when it becomes the leader, see {@link
@@ -104,15 +104,21 @@ public final class SyncedGrpc implements RpcType {
       return switch (arguments == null ? null : arguments[0]) {
         case AppendEntriesRequestProto received -> {
           var hardState = groups.hardState(received.getServerRequest());
+          var guard = groups.guard(received.getServerRequest());
+          guard.admit(received);
           var request = Votes.deferCandidacy(server, limitCommit(received));
           boolean isHeartbeat = request.getEntriesCount() == 0;
           var response = isHeartbeat ? server.appendEntriesAsync(request) : append(server, request);
-          yield response.thenApply(reply -> saveTermOf(request, reply, hardState));
+          yield response.thenApply(
+              reply -> saveTermOf(request, guard.withDurableCommit(reply), hardState));
         }
-        case RequestVoteRequestProto request ->
-            groups.votes(request.getServerRequest()).request(server, request);
+        case RequestVoteRequestProto request -> {
+          groups.guard(request.getServerRequest()).admit(request);
+          yield groups.votes(request.getServerRequest()).request(server, request);
+        }
         case InstallSnapshotRequestProto request -> {
           var hardState = groups.hardState(request.getServerRequest());
+          groups.guard(request.getServerRequest()).admit(request);
           var reply = groups.snapshots(request.getServerRequest()).receive(server, request);
           hardState.saveTerm(Math.max(reply.getTerm(), request.getLeaderTerm()));
           if (request.getSnapshotChunk().getDone()
@@ -165,9 +171,10 @@ public final class SyncedGrpc implements RpcType {
       lastAppends.remove(request.getRaftGroupId().getId());
     }
 
-    private static CompletableFuture<AppendEntriesReplyProto> appendNow(
+    private CompletableFuture<AppendEntriesReplyProto> appendNow(
         RaftServer server, AppendEntriesRequestProto request) {
       try {
+        groups.guard(request.getServerRequest()).requireOneLeader(request);
         var replica = HostedGroups.division(server, request.getServerRequest());
         return server
             .appendEntriesAsync(request)

@@ -26,6 +26,7 @@ import ninebark.storagenode.StripeId;
  * <pre>
  * family     key
  * SYSTEM     "applied"                                      written by the row store, not by commands
+ *            "history"                                      outline of the log, written by members of a group
  *            "store-time"                                   the time of the store
  *            "state" | "map" | "lease" | "level"
  *            "map-epochs"                                   epochs of the current cluster map and of "map"
@@ -87,6 +88,7 @@ public final class RowKeys {
   private static final byte[] KEY_END = {0, 1};
 
   public static final byte[] APPLIED = ascii("applied");
+  public static final byte[] HISTORY = ascii("history");
   public static final byte[] STATE = ascii("state");
   public static final byte[] TIME = ascii("store-time");
   public static final byte[] FAILED = ascii("failed");

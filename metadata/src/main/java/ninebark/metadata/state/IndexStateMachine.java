@@ -10,6 +10,7 @@ import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Reply;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.DamagedRowException;
+import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.EntryFormat.Entry;
 import ninebark.metadata.rows.EntryFormat.Envelope;
 import ninebark.metadata.rows.Family;
@@ -246,5 +247,13 @@ public final class IndexStateMachine {
         rows.delete(Family.SYSTEM, row.key());
       }
     }
+  }
+
+  /** Returns the changes of an entry from a copy of a log. The entries of Raft itself are empty. */
+  public static Draft changesOf(byte[] entry, Rows rows) throws IOException {
+    return entry.length > 0
+            && evaluate(EntryFormat.decode(entry), rows) instanceof Outcome.Evaluated evaluated
+        ? evaluated.changes()
+        : new Draft(rows);
   }
 }

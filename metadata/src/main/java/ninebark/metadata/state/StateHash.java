@@ -5,6 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import ninebark.metadata.rows.Cursor;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
@@ -25,13 +26,7 @@ public final class StateHash {
           for (; walk.isValid(); walk.next()) {
             boolean position =
                 family == Family.SYSTEM
-                    && Arrays.equals(
-                        walk.key(),
-                        0,
-                        walk.keyLength(),
-                        RowKeys.APPLIED,
-                        0,
-                        RowKeys.APPLIED.length);
+                    && (isAt(walk, RowKeys.APPLIED) || isAt(walk, RowKeys.HISTORY));
             if (!position) {
               sha.update(family.columnFamily().getBytes(StandardCharsets.US_ASCII));
               update(sha, walk.key(), walk.keyLength());
@@ -44,6 +39,10 @@ public final class StateHash {
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
+  }
+
+  private static boolean isAt(Cursor walk, byte[] key) {
+    return Arrays.equals(walk.key(), 0, walk.keyLength(), key, 0, key.length);
   }
 
   private static void update(MessageDigest sha, byte[] bytes, int length) {

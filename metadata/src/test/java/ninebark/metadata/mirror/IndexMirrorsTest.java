@@ -565,8 +565,10 @@ class IndexMirrorsTest {
   }
 
   /** As when the snapshot of one virtual drive is restored, and the others stay as they are. */
-  @Test
-  void an_old_copy_of_the_index_or_of_a_mirror_never_replaces_newer_changes() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void an_old_copy_of_the_index_or_of_a_mirror_never_replaces_newer_changes(int changeCount)
+      throws Exception {
     insert("d1");
     Bucket bucket;
     try (var running = start()) {
@@ -575,7 +577,7 @@ class IndexMirrorsTest {
       put(running, bucket, "old");
       copy(folder.resolve("server"), folder.resolve("old-server"));
       copy(folder.resolve("d1"), folder.resolve("old-d1"));
-      for (int i = 0; i < 3; i++) {
+      for (int i = 3 - changeCount; i < 3; i++) {
         put(running, bucket, "new-" + i);
       }
     }

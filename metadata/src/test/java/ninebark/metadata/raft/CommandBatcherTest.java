@@ -294,6 +294,7 @@ class CommandBatcherTest {
             hardState,
             new ReplicaMembership.Standalone(),
             Optional.empty(),
+            Optional.empty(),
             Features.OF_THIS_BUILD,
             panic));
   }

@@ -79,6 +79,8 @@ class RepeatedEntriesTest {
     private final IndexGroup group;
     private long term = TERM;
     private long committed = -1;
+    private long submitter;
+    private final CompletableFuture<Throwable> refusal = new CompletableFuture<>();
 
     Stream(ManagedChannel channel, IndexGroup group) {
       this.group = group;
@@ -92,15 +94,15 @@ class RepeatedEntriesTest {
               .setServerRequest(header(group))
               .setLeaderTerm(term)
               .setLeaderCommit(committed)
-              .addAllEntries(LongStream.of(indexes).mapToObj(Stream::entry).toList());
+              .addAllEntries(LongStream.of(indexes).mapToObj(this::entry).toList());
       if (previous >= 0) {
         request.setPreviousLog(TermIndexProto.newBuilder().setTerm(TERM).setIndex(previous));
       }
       requests.onNext(request.build());
     }
 
-    private static LogEntryProto entry(long index) {
-      var envelope = new EntryFormat.Envelope(new UUID(0, index), 1, 0, 0);
+    private LogEntryProto entry(long index) {
+      var envelope = new EntryFormat.Envelope(new UUID(submitter, index), 1, 0, 0);
       return LogEntryProto.newBuilder()
           .setTerm(TERM)
           .setIndex(index)
@@ -120,7 +122,9 @@ class RepeatedEntriesTest {
     }
 
     @Override
-    public void onError(Throwable failure) {}
+    public void onError(Throwable failure) {
+      refusal.complete(failure);
+    }
 
     @Override
     public void onCompleted() {}
@@ -140,6 +144,21 @@ class RepeatedEntriesTest {
       assertThat(second.reply().getResult())
           .as("a heartbeat after the acknowledged entry " + (next + 1))
           .isEqualTo(AppendResult.SUCCESS);
+    }
+  }
+
+  /** A leader that was cloned or reverted with its memory continues in the same term. */
+  @Test
+  void a_replica_acknowledges_no_entry_of_a_second_leader_with_the_same_name() throws Exception {
+    var leader = new Stream(channel, group.group);
+    leader.send(-1, 0, 1);
+    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+
+    for (long index = 1; index <= 2; index++) {
+      var clone = new Stream(channel, group.group);
+      clone.submitter = 1;
+      clone.send(index - 1, index);
+      assertThat(clone.refusal.get(1, TimeUnit.MINUTES)).hasMessageContaining("its leader lacks");
     }
   }
 

@@ -85,7 +85,8 @@ public final class TestGroup implements AutoCloseable {
                 new SimpleMeterRegistry(),
                 panics::add,
                 features,
-                splits));
+                splits,
+                DrivePositions.none()));
     running.put(id, index);
     return index;
   }
@@ -194,7 +195,7 @@ public final class TestGroup implements AutoCloseable {
   }
 
   /** Copies the files of one moment, although RocksDB may flush and merge in the background. */
-  static void copy(Path from, Path to) throws IOException {
+  public static void copy(Path from, Path to) throws IOException {
     while (true) {
       try {
         var before = sizes(from);

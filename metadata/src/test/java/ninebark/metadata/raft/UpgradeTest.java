@@ -44,7 +44,8 @@ class UpgradeTest {
               throw new AssertionError("the index panicked", failure);
             },
             release,
-            _ -> {}));
+            _ -> {},
+            DrivePositions.none()));
   }
 
   private static Reply enableVersioning(RaftIndex index) throws IOException {

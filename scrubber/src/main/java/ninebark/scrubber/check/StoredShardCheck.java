@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.metadata.RestoreHold;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.CheckTally.Count;
 import ninebark.storagenode.GroupId;
@@ -38,7 +39,7 @@ record StoredShardCheck(ShardLookup lookup, Index index) {
     if (shards.isEmpty()) {
       return;
     }
-    long gcWatermark = index.query(new Query.ReadLowestGcWatermark());
+    long gcWatermark = new RestoreHold(index).orphanWatermark();
     var stripes = shards.stream().map(shard -> shard.key().stripe()).distinct().toList();
     var referenced = new HashSet<>(index.query(new Query.FindKnownStripes(stripes)));
     var orphans = new ArrayList<ShardKey>();

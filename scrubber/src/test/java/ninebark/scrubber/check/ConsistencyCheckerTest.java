@@ -19,6 +19,7 @@ import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
+import ninebark.metadata.RestoreHold;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.scrubber.MemoryCluster;
@@ -243,6 +244,12 @@ class ConsistencyCheckerTest {
     assertThat(store.cluster.isComplete(writing)).isTrue();
 
     store.raiseGcWatermark(Duration.ofHours(24));
+    var hold = new RestoreHold(store.index);
+    hold.placeForLostWrites("r1");
+    assertThat(store.checker.finishPass().tally().get(Count.ORPHAN_SHARDS)).isZero();
+    assertThat(store.cluster.isComplete(writing)).as("while writes are lost").isTrue();
+
+    hold.release();
     var after = store.checker.finishPass().tally();
     assertThat(after.get(Count.ORPHAN_SHARDS)).isEqualTo(writing.shards().size());
     assertThat(store.heldBytes()).isZero();
