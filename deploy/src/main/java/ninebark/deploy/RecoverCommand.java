@@ -3,6 +3,7 @@ package ninebark.deploy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -16,6 +17,7 @@ import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.recover.HoldDialog;
+import ninebark.deploy.admin.recover.LostWritesReport;
 import ninebark.deploy.admin.recover.RecoverView;
 import ninebark.deploy.admin.recover.RecoveryNodes;
 import ninebark.deploy.admin.recover.RecoverySources;
@@ -34,8 +36,10 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
+import ninebark.metadata.Query;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.KeptReplicas;
 import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.metadata.recovery.RecoveryResult;
@@ -209,6 +213,74 @@ final class RecoverCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return dialog(server.client()).resume(isConfirmed);
+  }
+
+  @Command(
+      name = "writes",
+      description = {
+        "Name the writes that a cluster has lost because a machine was reverted to a snapshot or"
+            + " cloned, and save their objects as files.",
+        "",
+        "Run it while the cluster runs, on the machine that 'ninebark status' names. It compares the"
+            + " index with the old replica that this machine has kept, and changes nothing in the"
+            + " store. It exits with 1 if it cannot save an object.",
+        ""
+      })
+  int writes(
+      @Mixin ServerOptions server,
+      @Option(
+              names = "--to",
+              paramLabel = "DIR",
+              description = "Save the objects in this folder, as BUCKET/KEY or BUCKET/KEY~VERSION.")
+          Optional<Path> folder,
+      @Option(
+              names = "--without",
+              paramLabel = "NODE",
+              description = "A storage node that is offline. May be repeated.")
+          List<String> offline)
+      throws IOException, ConfigException {
+    var config = server.config();
+    var kept = new KeptReplicas(config.data().resolve(DataFolder.INDEX)).list();
+    if (kept.isEmpty() || config.cluster().indexReplicas().isEmpty()) {
+      throw new IOException(
+          config.data()
+              + ": found no kept replica of a cluster's index. If writes were lost, 'ninebark status' names the machine that has them");
+    }
+    try (var resources = new OpenResources()) {
+      var meters = new SimpleMeterRegistry();
+      var identity = ClusterIdentity.of(config.cluster(), EnumSet.of(ProcessRole.INDEX));
+      var data = resources.add(DataFolder.openForRecovery(config.data(), identity.cluster()));
+      var index =
+          resources.add(
+              ClusterIndex.of(identity, config.cluster())
+                  .orElseThrow()
+                  .index(Optional.empty(), meters));
+      var target = Optional.<LostWritesReport.Target>empty();
+      if (folder.isPresent()) {
+        var without = offline == null ? Set.<String>of() : Set.copyOf(offline);
+        var nodes =
+            RecoveryNodes.await(
+                identity.cluster(),
+                resources.add(identity.connect(config.cluster(), without, meters)),
+                without,
+                ClusterIdentity.START_TIMEOUT);
+        var disks = resources.add(nodes.all());
+        var _ =
+            nodes.connectJoined(index.query(new Query.ReadClusterMap()).orElseThrow().addresses());
+
+        var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
+        target =
+            Optional.of(
+                new LostWritesReport.Target(
+                    folder.get(),
+                    cipher,
+                    map -> resources.add(stripes(config, cipher, map, disks, meters))));
+      }
+      var memory = resources.add(new RocksMemory(AvailableMemory.metadataCacheBytes(config)));
+      return new LostWritesReport(index, target, line -> print(line + "\n")).print(kept, memory)
+          ? CommandLine.ExitCode.OK
+          : CommandLine.ExitCode.SOFTWARE;
+    }
   }
 
   @Command(

@@ -80,9 +80,13 @@ final class TestMachines implements AutoCloseable {
 
   /** Starts the members "a" and "b" at the same time, because each waits for the other. */
   void startBoth() throws Exception {
+    startTogether("a", "b");
+  }
+
+  void startTogether(String first, String second) throws Exception {
     try (var threads = Executors.newCachedThreadPool()) {
       var starts = new ExecutorCompletionService<Void>(threads);
-      for (var name : List.of("a", "b")) {
+      for (var name : List.of(first, second)) {
         var _ =
             starts.submit(
                 () -> {

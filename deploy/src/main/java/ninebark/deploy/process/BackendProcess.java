@@ -33,6 +33,7 @@ import ninebark.gateway.access.identities.RootKeyUpdates;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.Query;
+import ninebark.metadata.raft.DrivePositions;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.time.IndexPeers;
@@ -149,7 +150,10 @@ public final class BackendProcess implements AutoCloseable {
                 memory,
                 clock,
                 meters,
-                panic));
+                panic,
+                storage
+                    .map(own -> DrivePositions.on(own.disks()))
+                    .orElseGet(DrivePositions::none)));
     var partitions = resources.add(replicas.get().index(Optional.of(replica), clock, meters));
     var peers =
         new IndexPeers(

@@ -49,6 +49,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.raft.DrivePositions;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.IndexPeer;
@@ -91,6 +92,7 @@ final class StoreData {
   private final ProcessClock clock;
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
+  private final DrivePositions drivePositions;
 
   final DataFolder folder;
 
@@ -175,6 +177,7 @@ final class StoreData {
         member.isPresent()
             ? Optional.of(member.get().serveDisks(inputs, memory))
             : Optional.empty();
+    drivePositions = served.map(DrivePositions::on).orElseGet(DrivePositions::none);
     replicas = membership.flatMap(own -> ClusterIndex.of(own, cluster()));
     mirrors =
         membership.isPresent()
@@ -376,7 +379,14 @@ final class StoreData {
       throws IOException {
     return resources.add(
         SelfRepairingIndex.open(
-            folder.index(), replicaMembership, IndexLimits.DEFAULT, memory, clock, meters, panic),
+            folder.index(),
+            replicaMembership,
+            IndexLimits.DEFAULT,
+            memory,
+            clock,
+            meters,
+            panic,
+            drivePositions),
         folder.index());
   }
 

@@ -1,6 +1,7 @@
 package ninebark.lifecycle.backup;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -100,12 +101,7 @@ public final class ArchiveFiles {
    */
   public boolean extract(CurrentObject object, Path folder) {
     try {
-      var file = pathOf(folder, object.name());
-      if (object.name().endsWith("/") && object.info.length() == 0) {
-        Files.createDirectories(file.getParent());
-      } else {
-        write(object, file);
-      }
+      save(folder, object.name(), object.info, out -> decode(object, out));
       return true;
     } catch (IOException | InvalidPathException failure) {
       problems.accept(object.name() + ": not extracted: " + Failures.describe(failure));
@@ -131,21 +127,37 @@ public final class ArchiveFiles {
     return path;
   }
 
-  private void write(CurrentObject object, Path file) throws IOException {
+  private void decode(CurrentObject object, OutputStream out) throws IOException {
     var cipher = cipherOf(object.info);
+    for (var member : object.members) {
+      out.write(member.decode(cipher, archive.read(member.range())));
+    }
+  }
+
+  /** The bytes of an object. */
+  public interface Body {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /**
+   * Writes an object to a file below a folder. It never replaces a file, or leaves a part of one.
+   */
+  public static void save(Path folder, String name, ObjectInfo info, Body body) throws IOException {
+    var file = pathOf(folder, name);
+    if (name.endsWith("/") && info.length() == 0) {
+      Files.createDirectories(file.getParent());
+      return;
+    }
     var partial = Files.createTempFile(Files.createDirectories(file.getParent()), ".ninebark-", "");
     try {
       try (var out = Files.newOutputStream(partial)) {
-        for (var member : object.members) {
-          out.write(member.decode(cipher, archive.read(member.range())));
-        }
+        body.writeTo(out);
       }
-      if (Files.size(partial) != object.info.length()) {
+      if (Files.size(partial) != info.length()) {
         throw new IOException("the backup lacks a part");
       }
       if (Files.notExists(file)) {
-        Files.move(
-            Files.setLastModifiedTime(partial, FileTime.from(object.info.lastModified())), file);
+        Files.move(Files.setLastModifiedTime(partial, FileTime.from(info.lastModified())), file);
       } else if (Files.mismatch(partial, file) >= 0) {
         throw new IOException(file + ": exists with other bytes");
       }

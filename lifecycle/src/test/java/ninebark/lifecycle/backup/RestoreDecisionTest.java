@@ -50,7 +50,7 @@ class RestoreDecisionTest {
   }
 
   private static RestoreHold.State hold(RestoreHold.Scope scope, long epoch) {
-    return new RestoreHold.State(Optional.of(scope), false, epoch, OLD.value(), Set.of());
+    return new RestoreHold.State(Optional.of(scope), false, epoch, OLD.value(), Set.of(), Set.of());
   }
 
   private static List<RestoreDecision> all() {

@@ -3,7 +3,6 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import ninebark.metadata.raft.LogHistory.Commit;
@@ -81,8 +80,7 @@ record LogComparison(String sender, Optional<Commit> commit, Optional<Long> rece
    * Returns true if the group continues without a committed entry. The group first commits a
    * further entry, because a leader without a majority may itself be the outdated replica.
    */
-  static boolean isLost(
-      Optional<Commit> commit, IndexMembers members, String self)
+  static boolean isLost(Optional<Commit> commit, IndexMembers members, String self)
       throws IOException {
     if (commit.isEmpty()) {
       return false;

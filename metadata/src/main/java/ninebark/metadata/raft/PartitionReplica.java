@@ -278,8 +278,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
   }
 
   private void keepIfLost(IndexMembers members) throws IOException {
-    if (LogComparison.isLost(
-        CommitFile.read(path), members, server.id())) {
+    if (LogComparison.isLost(CommitFile.read(path), members, server.id())) {
       server.root().kept().begin(group);
     }
   }

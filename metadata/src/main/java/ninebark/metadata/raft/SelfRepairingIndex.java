@@ -81,8 +81,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     /** Marks the replica for a resync, which keeps its files if the others lack its entries. */
     void beginResync() throws IOException {
       try (var members = members(replicaMembership)) {
-        if (LogComparison.isLost(
-            CommitFile.read(path), members, replicaMembership.replicaId())) {
+        if (LogComparison.isLost(CommitFile.read(path), members, replicaMembership.replicaId())) {
           new KeptReplicas(path).begin(replicaMembership.groupId());
         }
       }

@@ -58,6 +58,13 @@ public record HeldWork(
               "garbage collection erases %s of deleted data, and later all data that the recovered index does not reference"
                   .formatted(Amounts.bytes(index.query(new Query.CountGarbage()).bytes()))));
     }
+    for (var replica : state.lostWrites()) {
+      effects.add(
+          new HoldView.Effect(
+              "lost writes",
+              "their data is erased, so first save it with 'ninebark recover writes --to DIR' on "
+                  + replica));
+    }
     return new HoldView(
         state.scope(),
         state.isUnfinished(),

@@ -23,6 +23,11 @@ enum FindingText {
       Level.CRITICAL,
       "a file of the index is damaged: {000012.sst}",
       "{restart the server: it restores the index from its mirror}"),
+  WRITES_LOST(
+      Level.CRITICAL,
+      "the index may lack acknowledged writes, because a machine was reverted to a snapshot or"
+          + " cloned; the store is on hold, so it erases nothing and writes no backup",
+      "run 'ninebark recover writes --to DIR' on {nas-1}, and then 'ninebark recover resume'"),
   INDEX_FULL(
       Level.CRITICAL,
       "nothing can be stored: {the device of the index is full}",

@@ -120,8 +120,12 @@ final class Findings {
 
   private void recovery() {
     var recovery = snapshot.trouble().recovery();
+    if (!recovery.lostWrites().isEmpty()) {
+      report(FindingText.WRITES_LOST, String.join(", ", recovery.lostWrites()));
+    }
     recovery
         .hold()
+        .filter(_ -> recovery.lostWrites().isEmpty())
         .ifPresent(
             scope ->
                 report(

@@ -478,7 +478,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private StatusSnapshot.Recovery recovery() {
     try {
       var hold = new RestoreHold(sources.index());
-      lastRecovery = new StatusSnapshot.Recovery(hold.state().scope(), hold.isBackupMissing());
+      var state = hold.state();
+      lastRecovery =
+          new StatusSnapshot.Recovery(state.scope(), hold.isBackupMissing(), state.lostWrites());
     } catch (IOException _) {
       // Another finding says that the index is offline.
     }

@@ -154,9 +154,11 @@ record StatusSnapshot(
    * The steps that remain after a restore.
    *
    * @param hold empty if no background work is held
+   * @param lostWrites the index replicas that have found acknowledged writes to be lost
    */
-  record Recovery(Optional<RestoreHold.Scope> hold, boolean isBackupMissing) {
-    static final Recovery NONE = new Recovery(Optional.empty(), false);
+  record Recovery(
+      Optional<RestoreHold.Scope> hold, boolean isBackupMissing, Set<String> lostWrites) {
+    static final Recovery NONE = new Recovery(Optional.empty(), false, Set.of());
   }
 
   /**
