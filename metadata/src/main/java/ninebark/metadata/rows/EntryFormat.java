@@ -12,6 +12,7 @@ import java.util.UUID;
 import ninebark.metadata.Command;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.StoreTime;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
@@ -125,7 +126,8 @@ public final class EntryFormat {
     try {
       return TIME.decode(bytes);
     } catch (IOException malformed) {
-      throw new DamagedRowException("log entry: its time is malformed: " + malformed.getMessage());
+      throw new DamagedRowException(
+          "log entry: its time is malformed: " + Failures.describe(malformed));
     }
   }
 
