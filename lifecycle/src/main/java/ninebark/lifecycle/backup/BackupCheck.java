@@ -4,48 +4,30 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
-import java.util.stream.Stream;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
-import ninebark.lifecycle.archive.Catalog;
-import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
 import ninebark.lifecycle.archive.Chains;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.ManifestListing;
 import ninebark.lifecycle.archive.ManifestSummary;
-import ninebark.lifecycle.archive.Manifests;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.lifecycle.archive.StoredManifest;
-import ninebark.metadata.EncryptionHeaders;
-import ninebark.metadata.Query;
+import ninebark.lifecycle.backup.PruningDecision.Obstacle;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreTime;
-import ninebark.storagenode.StripeId;
-import ninebark.storagenode.WrongKeyException;
-import ninebark.storagenode.failure.Failures;
-import ninebark.storagenode.provider.DamagedObjectException;
 import ninebark.storagenode.provider.Provider;
-import ninebark.storagenode.units.Amounts;
 
 /**
- * One check of a backup. It also verifies and extends locks, and prunes what no kept manifest
+ * One check of a backup. It lists the archive, reads the kept manifests, verifies and extends the
+ * locks ({@link LockVerification}, {@link LockUpkeep}), and reads the data ({@link ContentCheck}).
+ * If the {@link PruningDecision} allows it, {@link Pruning} then deletes what no kept manifest
  * needs.
  *
  * <p>Invariant with Object Lock: the status is free of problems only if every object that a kept
@@ -60,42 +42,17 @@ import ninebark.storagenode.units.Amounts;
  * <p>Threads: one.
  */
 final class BackupCheck {
-  /** Each pack is read once in so many days. */
-  private static final int READ_DAYS = 30;
 
   private static final Duration INTERVAL = Duration.ofDays(1);
 
   /** Reads of lost data report it again and again, which must not keep the checks running. */
   private static final Duration INTERVAL_AFTER_DAMAGE = Duration.ofHours(1);
 
-  /** Each read holds a piece of 4 MiB in the heap, twice while it is received. */
-  private static final int PARALLEL_READS =
-      Math.clamp(Runtime.getRuntime().maxMemory() >> 26, 2, 16);
-
-  /** The cursor moves after so many packs were read. */
-  static final int PACKS_PER_CURSOR = 256;
-
   /** A cursor that has rested for so long is not that of a check at another gateway. */
   private static final Duration CURSOR_ABANDONED = Duration.ofMinutes(10);
 
-  /** After so long, the packs before a cursor no longer count as just verified. */
-  private static final Duration CURSOR_EXPIRED = Duration.ofDays(7);
-
-  /** A check gives way so long after the last extension of locks, which is within their margin. */
-  private static final Duration EXTENSION_DEADLINE = Duration.ofDays(8);
-
-  /** The least time that a check has for reading, even if the locks are about to end. */
-  private static final Duration MIN_READING_TIME = Duration.ofMinutes(10);
-
   /** A check that neither reads all packs nor extends the locks verifies about so many locks. */
   private static final int DAILY_LOCK_COUNT = 100_000;
-
-  private static final int INDEX_PAGE = 500;
-  private static final int SAMPLE_COUNT = 20;
-  private static final int SMALL_PACK_BYTES = 1 << 20;
-
-  /** The most packs that one check hands over for repair, and for compaction. */
-  private static final int MAX_RETIRED = 10_000;
 
   private final Archive archive;
   private final BackupState state;
@@ -107,39 +64,67 @@ final class BackupCheck {
   /** The time by which the date may be ahead. Restore points are kept for so much longer. */
   private final Duration uncertainty;
 
-  private final Optional<BackupState.Checked> last;
-  private final Optional<BackupState.Damage> reported;
-
-  /** A manifest {@linkplain BackupState#adopted from elsewhere} that this check verifies. */
-  private final Optional<Instant> adopted;
-
-  private final PackSizes damaged = new PackSizes();
-
   /** The large tables of this check, whose scratch files are freed at its end. */
   private final List<PackSizes> tables = new ArrayList<>();
 
-  /** The bytes of objects that the newest manifest needs in each pack. */
-  private final PackSizes liveBytes = new PackSizes();
-
-  /** Members for the trial restore, in an order that differs with each check. */
-  private final NavigableMap<UUID, Member> sample = new TreeMap<>();
-
-  /** The start of this check, or of the interrupted check that it continues. */
-  private Instant began;
-
   /** Has the present time, whereas {@code now} is the time at which this check was started. */
-  private volatile InstantSource clock;
+  private final InstantSource clock;
 
-  /** See {@link TimeLimitedProvider}. */
-  private volatile Instant deadline = Instant.MAX;
+  private final Options options;
+  private final CheckHistory history;
+  private final LockUpkeep upkeep;
 
-  private int dailyLockCount = DAILY_LOCK_COUNT;
-  private boolean hasTriedLocks;
-  private long versionCount;
-  private long readBytes;
-  private Duration minimumAge = Duration.ZERO;
-  private Duration extendedKeep = Duration.ZERO;
-  private PartialBackup.Permission permission = () -> true;
+  /**
+   * The settings that differ for a tier or in a test.
+   *
+   * @param minimumAge no younger pack is compacted
+   * @param extendedKeep the manifests that still exist are kept at least so long, whatever the plan
+   *     says
+   * @param clock replaces the elapsed time, so that a test can let a check take days
+   */
+  record Options(
+      Duration minimumAge,
+      Duration extendedKeep,
+      PartialBackup.Permission permission,
+      int dailyLockCount,
+      Optional<InstantSource> clock) {
+    static final Options OF_BACKUP = new Options(Duration.ZERO, Duration.ZERO, () -> true);
+
+    Options(Duration minimumAge, Duration extendedKeep, PartialBackup.Permission permission) {
+      this(minimumAge, extendedKeep, permission, DAILY_LOCK_COUNT, Optional.empty());
+    }
+
+    Options withClock(InstantSource other) {
+      return new Options(minimumAge, extendedKeep, permission, dailyLockCount, Optional.of(other));
+    }
+
+    Options withDailyLockCount(int count) {
+      return new Options(minimumAge, extendedKeep, permission, count, clock);
+    }
+  }
+
+  /**
+   * The objects that the provider lists, and those that this store has sent to it.
+   *
+   * @param own this store's newest manifest, if the provider returns it
+   * @param head the manifest from which the check begins
+   * @param hidden the packs that were overwritten or deleted
+   */
+  private record Listing(
+      BackupState.Written written,
+      BackupState.Sent sent,
+      Optional<StoredManifest> own,
+      Optional<Manifest> head,
+      ManifestListing manifests,
+      PackSizes packs,
+      PackSizes hidden) {}
+
+  /** The provider's loss of a manifest that was this store's newest. */
+  private enum ManifestLoss {
+    NONE,
+    EARLIER,
+    WITHHELD
+  }
 
   BackupCheck(
       Provider provider,
@@ -149,29 +134,30 @@ final class BackupCheck {
       Transcript transcript,
       StoreTime time)
       throws IOException {
+    this(provider, state, plan, isRootKeySavedHere, transcript, time, Options.OF_BACKUP);
+  }
+
+  BackupCheck(
+      Provider provider,
+      BackupState state,
+      BackupPlan plan,
+      BooleanSupplier isRootKeySavedHere,
+      Transcript transcript,
+      StoreTime time,
+      Options options)
+      throws IOException {
+    this.options = options;
     this.state = state;
     this.plan = plan;
     this.isRootKeySavedHere = isRootKeySavedHere;
     this.transcript = transcript;
     now = time.date();
     uncertainty = Duration.between(time.earliest(), now);
-    began = now;
-    last = state.checked(plan);
-    reported = state.damage(plan);
-    adopted = continuedAdoption(plan, state);
+    history = CheckHistory.read(plan, state);
     long beganNanos = System.nanoTime();
-    clock = () -> now.plusNanos(System.nanoTime() - beganNanos);
-    archive =
-        new Archive(
-            new TimeLimitedProvider(provider, () -> clock.instant().isBefore(deadline)),
-            state.cipher(),
-            state.tier());
-  }
-
-  private static Optional<Instant> continuedAdoption(BackupPlan plan, BackupState state)
-      throws IOException {
-    var head = state.written(plan).head();
-    return state.adopted(plan).filter(time -> head.filter(time::isBefore).isPresent());
+    clock = options.clock.orElse(() -> now.plusNanos(System.nanoTime() - beganNanos));
+    upkeep = new LockUpkeep(provider, state, plan, transcript, now, clock, history);
+    archive = upkeep.archive();
   }
 
   /**
@@ -191,7 +177,7 @@ final class BackupCheck {
   /** Returns true if a check is due, also for an archive that was never complete. */
   static boolean isOutdated(BackupPlan plan, BackupState state, Instant now) throws IOException {
     // A check that has found problems may leave an adoption open, and must not repeat at once.
-    boolean isAdopting = continuedAdoption(plan, state).isPresent();
+    boolean isAdopting = CheckHistory.continuedAdoption(plan, state).isPresent();
     if (state
         .reading(plan)
         .filter(cursor -> cursor.saved().plus(CURSOR_ABANDONED).isBefore(now))
@@ -212,52 +198,18 @@ final class BackupCheck {
         .orElse(true);
   }
 
-  /** Compacts no younger pack. */
-  void setMinimumAge(Duration age) {
-    minimumAge = age;
-  }
-
-  /** Keeps the manifests that still exist for at least this time, whatever the plan says. */
-  void extendRetention(Duration keep) {
-    extendedKeep = keep;
-  }
-
-  /** Replaces the clock, so that a test can let a check take days. */
-  void setClock(InstantSource other) {
-    clock = other;
-  }
-
-  /** Replaces the number of locks that are verified daily, so that a test needs few objects. */
-  void setDailyLockCount(int count) {
-    dailyLockCount = count;
-  }
-
-  void pruneOnlyWith(PartialBackup.Permission needed) {
-    permission = needed;
-  }
-
   void run(boolean isAllRequested) throws IOException {
-    boolean readsAll = isAllRequested || adopted.isPresent();
-    var cursor =
-        state
-            .reading(plan)
-            .filter(found -> found.readsAll() || !readsAll)
-            .filter(
-                found -> Duration.between(found.saved(), now).abs().compareTo(CURSOR_EXPIRED) < 0);
-    if (cursor.isPresent()) {
-      began = cursor.get().began();
-      readBytes = cursor.get().readBytes();
-      transcript.note("Continuing the check that began at " + began + ".");
+    var start =
+        ContentCheck.Start.of(
+            state.reading(plan), isAllRequested || history.adopted().isPresent(), now);
+    if (start.cursor().isPresent()) {
+      transcript.note("Continuing the check that began at " + start.began() + ".");
     }
-    markIfLocksHaveEnded(now);
-    setDeadlineBeforeExtension();
-    try (liveBytes;
-        damaged) {
-      run(cursor.map(BackupState.Reading::readsAll).orElse(readsAll), cursor);
+    upkeep.begin();
+    try (var content = new ContentCheck(archive, state, plan, transcript, clock, history, start)) {
+      check(list(), content);
     } catch (IOException | RuntimeException failure) {
-      if (!hasTriedLocks && !Thread.currentThread().isInterrupted()) {
-        var _ = extendLocksOfAllListed();
-      }
+      upkeep.afterFailure();
       throw failure;
     } finally {
       for (var table : tables) {
@@ -266,38 +218,56 @@ final class BackupCheck {
     }
   }
 
-  private void markIfLocksHaveEnded(Instant time) throws IOException {
-    if (state.haveLocksEnded(plan, time)) {
-      state.setUnprotected(plan, true);
+  private void check(Listing listing, ContentCheck content) throws IOException {
+    var loss = reportLostManifests(listing);
+    var compactBefore = now.minus(Collections.max(List.of(plan.keep(), options.minimumAge)));
+    if (listing.head.isEmpty()) {
+      if (loss != ManifestLoss.WITHHELD) {
+        throw new IOException(
+            "there is nothing to check yet, because the first restore point has not been written");
+      }
+      content.save(
+          listing.packs, history.prunedBefore(), upkeep.extendLocksOfAllListed(), compactBefore);
+      return;
+    }
+    var head = listing.head.get();
+    var kept = new KeptManifests(archive, head, content::needsDigests, transcript);
+    tables.add(kept.packs());
+    var chains = new Chains(archive, listing.manifests, (_, damage) -> transcript.problem(damage));
+    var locks = readManifestsAndLock(listing, chains, kept, content);
+    upkeep.allowReading(locks);
+    // An intruder can withhold earlier records just during this check, to keep packs from being
+    // read.
+    boolean endsAdoption =
+        history.adopted().isPresent()
+            && listing.own.isPresent()
+            && (kept.isIntact() || kept.addPacksOf(head));
+    boolean isOnlyWriter = listing.own.isPresent() && checkWriters(chains, kept, listing.sent);
+    chains.refused().ifPresent(transcript::problem);
+    if (isOnlyWriter) {
+      noteFork(chains, kept);
+    }
+    reportTampering(listing.manifests, listing.hidden, kept);
+    content.run(head, kept, listing.packs);
+
+    var decision = decidePruning(isOnlyWriter, kept.isIntact() && loss == ManifestLoss.NONE);
+    decision.notes().forEach(transcript::note);
+    content.save(
+        listing.packs,
+        decision.mayPrune() ? kept.oldest() : history.prunedBefore(),
+        locks,
+        compactBefore);
+    if (endsAdoption) {
+      state.confirmAdopted(plan, history.adopted().orElseThrow());
+    }
+    content.noteSummary(kept);
+    if (decision.mayPrune()) {
+      new Pruning(archive, state, plan, transcript, now)
+          .run(head, kept, listing.manifests, listing.packs);
     }
   }
 
-  /** Lets the check read until the next extension of locks is overdue, and at least for a time. */
-  private void setDeadline(BackupState.Locks locks, Duration minimum) {
-    if (plan.hasObjectLock()) {
-      var time = clock.instant();
-      var extended = Collections.min(List.of(locks.extended(), time));
-      deadline = Collections.max(List.of(extended.plus(EXTENSION_DEADLINE), time.plus(minimum)));
-    }
-  }
-
-  /** Leaves most of the time that the locks still last to their extension. */
-  private void setDeadlineBeforeExtension() throws IOException {
-    var left =
-        state
-            .firstLockEnd(plan)
-            .map(end -> Duration.between(clock.instant(), end).dividedBy(4))
-            .filter(time -> time.compareTo(INTERVAL) < 0)
-            .orElse(INTERVAL);
-    setDeadline(locksBefore(), Collections.max(List.of(left, MIN_READING_TIME)));
-  }
-
-  private PackSizes own(PackSizes table) {
-    tables.add(table);
-    return table;
-  }
-
-  private void run(boolean readsAll, Optional<BackupState.Reading> cursor) throws IOException {
+  private Listing list() throws IOException {
     // In this order, each is at least as new as what references it.
     var written = state.written(plan);
     var link = state.head(plan);
@@ -307,7 +277,8 @@ final class BackupCheck {
     own.ifPresent(manifests::add);
     // After the listing, so that it has each manifest that this store has written meanwhile.
     var sent = state.sent(plan);
-    var hidden = own(new PackSizes());
+    var hidden = new PackSizes();
+    tables.add(hidden);
     var packs =
         archive.packLengths(
             (pack, object) -> {
@@ -316,15 +287,19 @@ final class BackupCheck {
               }
             });
     tables.add(packs);
-    var prunedBefore = last.map(BackupState.Checked::oldest).orElse(Instant.EPOCH);
     var head =
         own.isPresent()
             ? own.map(StoredManifest::manifest)
             : otherHead(manifests, link.isPresent());
+    return new Listing(written, sent, own, head, manifests, packs, hidden);
+  }
+
+  private ManifestLoss reportLostManifests(Listing listing) throws IOException {
+    var written = listing.written;
     var withheld =
         written
             .head()
-            .filter(_ -> own.isEmpty())
+            .filter(_ -> listing.own.isEmpty())
             .or(
                 () ->
                     written
@@ -332,7 +307,7 @@ final class BackupCheck {
                         .filter(
                             time ->
                                 time.isAfter(now.minus(plan.keep()))
-                                    && !hasReturned(time, manifests)));
+                                    && !hasReturned(time, listing.manifests)));
     withheld.ifPresent(
         time ->
             transcript.problem(
@@ -344,44 +319,45 @@ final class BackupCheck {
             transcript.problem(
                 "%s: the provider has lost the newest manifest more than once, so restore points up to %s may be missing. This is reported until they expire"
                     .formatted(ArchiveFormat.name(time), time)));
-    if (head.isEmpty()) {
-      if (withheld.isEmpty()) {
-        throw new IOException(
-            "there is nothing to check yet, because the first restore point has not been written");
-      }
-      save(packs, prunedBefore, extendLocksOfAllListed());
-      return;
+    if (withheld.isPresent()) {
+      return ManifestLoss.WITHHELD;
     }
-    var kept =
-        new KeptManifests(archive, head.get(), pack -> needsDigests(pack, readsAll), transcript);
-    tables.add(kept.packs());
-    var chains = new Chains(archive, manifests, (_, damage) -> transcript.problem(damage));
-    boolean isExtended = extendedKeep.compareTo(plan.keep()) > 0 && !manifests.entries().isEmpty();
+    return earlierLoss.isPresent() ? ManifestLoss.EARLIER : ManifestLoss.NONE;
+  }
+
+  /** Reads the kept manifests, verifies their locks, and then extends the locks in any case. */
+  private BackupState.Locks readManifestsAndLock(
+      Listing listing, Chains chains, KeptManifests kept, ContentCheck content) throws IOException {
+    var own = listing.own;
+    var manifests = listing.manifests;
+    boolean isExtended =
+        options.extendedKeep.compareTo(plan.keep()) > 0 && !manifests.entries().isEmpty();
     BackupState.Locks locks;
-    try (var verification = new LockVerification(archive, state, plan, locksBefore(), now)) {
+    try (var verification =
+        new LockVerification(archive, state, plan, history.locksBefore(), now)) {
       // The plan's shorter retention may have pruned manifests of which a recovered index knows
       // nothing.
       kept.read(
           chains,
           manifests,
-          isExtended ? extendedKeep : plan.keep(),
+          isExtended ? options.extendedKeep : plan.keep(),
           uncertainty,
           isExtended
-              ? Collections.max(List.of(prunedBefore, manifests.entries().firstKey()))
-              : prunedBefore,
-          time -> readsAll || hasItsDay(time.toEpochMilli()),
+              ? Collections.max(List.of(history.prunedBefore(), manifests.entries().firstKey()))
+              : history.prunedBefore(),
+          content::readsManifest,
           verification::expect);
       if (own.isPresent()) {
         // An extension would conceal that a lock was missing.
         boolean verifiesAll =
-            readsAll
-                || new LockExtension(archive, state, plan, packs)
-                    .isDue(locksBefore(), Optional.of(kept), now);
+            content.readsAll()
+                || new LockExtension(archive, state, plan, listing.packs)
+                    .isDue(history.locksBefore(), Optional.of(kept), now);
         verification.verify(
-            head.get(),
+            own.get().manifest(),
             kept.packs(),
-            verifiesAll ? Integer.MAX_VALUE : dailyLockCount,
-            this::isSuspected,
+            verifiesAll ? Integer.MAX_VALUE : options.dailyLockCount,
+            history::isSuspected,
             transcript);
       }
     } finally {
@@ -389,19 +365,13 @@ final class BackupCheck {
       // store's own manifest shows which packs are needed, because an intruder chooses any other.
       locks =
           own.isPresent()
-              ? extendLocks(packs, head.get().time(), Optional.of(kept))
-              : extendLocksOfAllListed();
+              ? upkeep.extendLocks(listing.packs, own.get().manifest().time(), Optional.of(kept))
+              : upkeep.extendLocksOfAllListed();
     }
-    setDeadline(locks, INTERVAL);
-    // An intruder can withhold earlier records just during this check, to keep packs from being
-    // read.
-    boolean endsAdoption =
-        adopted.isPresent() && own.isPresent() && (kept.isIntact() || kept.addPacksOf(head.get()));
-    boolean isOnlyWriter = own.isPresent() && checkWriters(chains, kept, sent);
-    chains.refused().ifPresent(transcript::problem);
-    if (isOnlyWriter) {
-      noteFork(chains, kept);
-    }
+    return locks;
+  }
+
+  private void reportTampering(ManifestListing manifests, PackSizes hidden, KeptManifests kept) {
     manifests
         .foreign()
         .tailMap(kept.oldest())
@@ -420,62 +390,29 @@ final class BackupCheck {
         .filter(kept.packs()::contains)
         .map(ArchiveFormat::name)
         .forEach(this::reportHidden);
-    checkPacks(kept.packs(), packs, readsAll, cursor);
-    // The daily check of a tier would download its data once more for that.
-    if (readsAll || !archive.isTier()) {
-      kept.checkDigests(this::reportDamaged);
-    }
-    checkCatalog(head.get(), kept.packs(), packs, readsAll);
-    restoreSample();
-    boolean isKeySaved = state.isRootKeySaved(isRootKeySavedHere);
-    if (!isKeySaved) {
-      transcript.note(
-          "Nothing is pruned until the new root key is saved: ninebark keys backup FILE");
-    }
-    boolean isHeld = new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS);
-    if (isHeld) {
-      transcript.note("Nothing is pruned during the hold after a restore: ninebark recover resume");
-    }
-    // The notice of another writer may be older than the kept manifests, or newer than the listing.
-    boolean hasRival = state.sent(plan).rival().isPresent();
-    if (hasRival && isOnlyWriter) {
-      transcript.note("Nothing is pruned until a take-over, because another writer was seen.");
-    }
-    // The retention may have been raised during this check.
-    boolean mayPrune =
-        permission.mayPrune()
-            && !isHeld
-            && isOnlyWriter
-            && !hasRival
-            && kept.isIntact()
-            && withheld.isEmpty()
-            && earlierLoss.isEmpty()
-            && isKeySaved
-            && state.keep().stream().allMatch(keep -> keep.time().equals(plan.keep()));
-    save(packs, mayPrune ? kept.oldest() : prunedBefore, locks);
-    if (endsAdoption) {
-      state.confirmAdopted(plan, adopted.orElseThrow());
-    }
-    transcript.note(
-        "Checked %s since %s, %s and %s. Read %s of packs, and decrypted %s."
-            .formatted(
-                Amounts.count(kept.count(), "manifest"),
-                kept.oldest(),
-                Amounts.count(kept.packs().count(), "pack"),
-                Amounts.count(versionCount, "version"),
-                Amounts.bytes(readBytes),
-                Amounts.count(sample.size(), "sample")));
-    if (mayPrune) {
-      // Newer packs may belong to a manifest that is being written.
-      for (var pack : packs) {
-        if (kept.packs().contains(pack) || !pack.created().isBefore(head.get().time())) {
-          packs.remove(pack);
-        }
+  }
+
+  /** Reads the index again, because it may have changed during the hours of a check. */
+  private PruningDecision decidePruning(boolean isOnlyWriter, boolean hasAllManifests)
+      throws IOException {
+    var obstacles = EnumSet.noneOf(Obstacle.class);
+    for (var obstacle : Obstacle.values()) {
+      boolean applies =
+          switch (obstacle) {
+            case ROOT_KEY_NOT_SAVED -> !state.isRootKeySaved(isRootKeySavedHere);
+            case HOLD -> new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS);
+            case NOT_ONLY_WRITER -> !isOnlyWriter;
+            case OTHER_WRITER_SEEN -> state.sent(plan).rival().isPresent();
+            case MANIFESTS_LOST -> !hasAllManifests;
+            case NO_PERMISSION -> !options.permission.mayPrune();
+            case RETENTION_CHANGED ->
+                state.keep().filter(keep -> !keep.time().equals(plan.keep())).isPresent();
+          };
+      if (applies) {
+        obstacles.add(obstacle);
       }
-      var expired = new TreeSet<>(manifests.entries().headMap(kept.oldest()).keySet());
-      expired.addAll(manifests.foreign().headMap(kept.oldest()).keySet());
-      prune(expired, packs);
     }
+    return new PruningDecision(obstacles);
   }
 
   /** A replaced root key can make a name for any time, so only the newest key shows a return. */
@@ -559,356 +496,5 @@ final class BackupCheck {
     transcript.problem(
         name
             + ": was overwritten or deleted; its authentic version is used. Replace the provider's access key");
-  }
-
-  private void checkPacks(
-      PackSizes needed, PackSizes listed, boolean readsAll, Optional<BackupState.Reading> cursor)
-      throws IOException {
-    var due = new ArrayList<StripeId>();
-    for (var pack : needed) {
-      var length = listed.find(pack);
-      boolean wasPassed =
-          cursor
-              .filter(at -> pack.compareTo(at.after()) <= 0 && !at.damaged().contains(pack))
-              .isPresent();
-      if (length.isEmpty() || length.getAsLong() < needed.find(pack).orElseThrow()) {
-        reportDamaged(
-            pack,
-            new DamagedObjectException(
-                ArchiveFormat.name(pack), length.isEmpty() ? "is missing" : "is truncated"));
-      } else if (wasPassed ? isSuspected(pack) : readsAll || needsReading(pack)) {
-        due.add(pack);
-      }
-      if (due.size() == PACKS_PER_CURSOR) {
-        readPacks(due, listed);
-        // A cursor must not pass damage that it cannot record, nor forget any that lies ahead.
-        if (damaged.count() <= MAX_RETIRED
-            && cursor.stream().allMatch(at -> pack.compareTo(at.after()) > 0)) {
-          state.save(
-              new BackupState.Reading(
-                  plan.access().url(),
-                  began,
-                  clock.instant(),
-                  readsAll,
-                  pack,
-                  readBytes,
-                  damaged.stream().collect(Collectors.toSet())));
-        }
-        due.clear();
-      }
-    }
-    readPacks(due, listed);
-  }
-
-  private void readPacks(List<StripeId> packs, PackSizes listed) throws IOException {
-    var failures = new ConcurrentSkipListMap<StripeId, DamagedObjectException>();
-    try (var requests = new ParallelRequests(PARALLEL_READS)) {
-      for (var pack : packs) {
-        long length = listed.find(pack).orElseThrow();
-        requests.start(
-            () -> {
-              try {
-                archive.verify(pack, length);
-              } catch (DamagedObjectException lost) {
-                failures.put(pack, lost);
-              }
-            });
-        readBytes += length;
-        transcript.setProgress(Amounts.bytes(readBytes) + " read");
-      }
-      requests.await();
-    }
-    failures.forEach(this::reportDamaged);
-  }
-
-  private void reportDamaged(StripeId pack, IOException reason) {
-    reportDamaged(pack, Failures.describe(reason));
-  }
-
-  private void reportDamaged(StripeId pack, String reason) {
-    if (!damaged.contains(pack)) {
-      damaged.put(pack, 0);
-      transcript.problem(reason);
-    }
-  }
-
-  /** Returns true if the pack's day has come, or if the pack is suspected of damage. */
-  private boolean needsReading(StripeId pack) {
-    return hasItsDay(pack.serial()) || isSuspected(pack);
-  }
-
-  private boolean isSuspected(StripeId pack) {
-    return last.filter(checked -> checked.damaged().contains(pack)).isPresent()
-        || reported.filter(damage -> damage.packs().contains(pack)).isPresent();
-  }
-
-  /** Returns true if the day of the object with this number has come since the last check. */
-  private boolean hasItsDay(long number) {
-    long days = Math.max(1, day(began) - day(last.map(BackupState.Checked::time).orElse(began)));
-    return Math.floorMod(day(began) - number % READ_DAYS, READ_DAYS) < days;
-  }
-
-  private static long day(Instant time) {
-    return ChronoUnit.DAYS.between(Instant.EPOCH, time);
-  }
-
-  private void checkCatalog(Manifest head, PackSizes kept, PackSizes listed, boolean readsAll)
-      throws IOException {
-    try {
-      var settings = archive.settings(head);
-      var catalog = new Catalog(archive, head.runs(), transcript::problem);
-      for (var each : settings.buckets()) {
-        var name = each.bucket().name() + "/";
-        head.progress()
-            .get(each.bucket().id().value())
-            .unreadable()
-            .forEach(key -> transcript.problem(name + key + ": this store could not read it"));
-        catalog.select(each.bucket().id(), "");
-        for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-          if (archive.isTier()) {
-            checkMembers(entry.get().item(), kept, readsAll);
-          }
-          checkItem(name + entry.get().key().key(), entry.get().item(), listed);
-        }
-        for (var document : each.documents().values()) {
-          var _ = archive.document(document);
-        }
-      }
-      var _ = archive.identities(settings);
-    } catch (DamagedObjectException lost) {
-      transcript.problem("users or settings: " + lost.getMessage());
-    }
-  }
-
-  /**
-   * Returns true if a pack is read today, and the holder of a replaced root key could have forged
-   * its trailer.
-   */
-  private boolean needsDigests(StripeId pack, boolean readsAll) {
-    return isDue(pack, readsAll) && archive.hasReplacedKey(pack);
-  }
-
-  private boolean isDue(StripeId pack, boolean readsAll) {
-    return (readsAll || needsReading(pack)) && !damaged.contains(pack);
-  }
-
-  /**
-   * Compares members with their digests. A tier can have packs that no kept manifest names as new,
-   * because the index still points into the packs of a manifest that the provider has lost.
-   */
-  private void checkMembers(Item item, PackSizes kept, boolean readsAll) throws IOException {
-    for (var member : item.members()) {
-      var pack = member.range().pack();
-      if (isDue(pack, readsAll) && (archive.hasReplacedKey(pack) || !kept.contains(pack))) {
-        try {
-          var _ = archive.read(member.range());
-        } catch (DamagedObjectException lost) {
-          reportDamaged(pack, lost);
-        }
-      }
-    }
-  }
-
-  private void checkItem(String name, Item item, PackSizes listed) {
-    versionCount += item instanceof Item.Version || item instanceof Item.Marker ? 1 : 0;
-    for (var member : item.members()) {
-      var pack = member.range().pack();
-      liveBytes.merge(pack, member.range().length(), Long::sum);
-      if (!listed.contains(pack)) {
-        damaged.put(pack, 0);
-      }
-    }
-    if (item.members().stream().anyMatch(member -> damaged.contains(member.range().pack()))) {
-      transcript.problem(
-          name + ": needs a damaged pack; it is uploaded again if this store can read it");
-    } else if (item instanceof Item.Version(var info, var members)
-        && !members.isEmpty()
-        && EncryptionHeaders.among(info.headers()).isEmpty()) {
-      sample.put(UUID.randomUUID(), members.getLast());
-      if (sample.size() > SAMPLE_COUNT) {
-        sample.pollLastEntry();
-      }
-    }
-  }
-
-  private void restoreSample() throws IOException {
-    for (var member : sample.values()) {
-      try {
-        var _ = member.decode(archive.cipher(), archive.read(member.range()));
-      } catch (DamagedObjectException | WrongKeyException lost) {
-        reportDamaged(member.range().pack(), lost);
-      }
-    }
-  }
-
-  /**
-   * Extends the locks without reading anything, because the store's newest manifest is not
-   * available.
-   */
-  private BackupState.Locks extendLocksOfAllListed() {
-    try {
-      var head = state.written(plan).head();
-      return head.isPresent() && plan.hasObjectLock()
-          ? extendLocks(own(archive.packLengths((_, _) -> {})), head.get(), Optional.empty())
-          : BackupState.Locks.NONE;
-    } catch (IOException unlisted) {
-      return reportUnextended(unlisted);
-    }
-  }
-
-  private BackupState.Locks extendLocks(
-      PackSizes packs, Instant head, Optional<KeptManifests> kept) {
-    hasTriedLocks = true;
-    try {
-      setDeadlineBeforeExtension();
-      var locks =
-          new LockExtension(archive, state, plan, packs).run(locksBefore(), head, kept, now);
-      if (locks.end().isPresent()) {
-        // Planted versions can delay an extension until the old locks have ended.
-        markIfLocksHaveEnded(clock.instant());
-        state.setLocksEnd(plan, new BackupState.LocksEnd(locks.end().get(), locks.head()));
-      }
-      if (last.isPresent() && !last.get().locks().equals(locks)) {
-        state.save(last.get().with(locks));
-      }
-      return locks;
-    } catch (IOException refused) {
-      return reportUnextended(refused);
-    }
-  }
-
-  private BackupState.Locks reportUnextended(IOException reason) {
-    transcript.problem("locks were not extended: " + Failures.describe(reason));
-    return locksBefore();
-  }
-
-  private BackupState.Locks locksBefore() {
-    return last.filter(_ -> adopted.isEmpty())
-        .map(BackupState.Checked::locks)
-        .orElse(BackupState.Locks.NONE);
-  }
-
-  private void save(PackSizes packs, Instant oldest, BackupState.Locks locks) throws IOException {
-    long problemCount = transcript.page(Integer.MAX_VALUE).problemCount();
-    var sparse =
-        liveBytes.stream()
-            .filter(pack -> packs.contains(pack) && pack.created().isBefore(now.minus(plan.keep())))
-            .filter(pack -> pack.created().isBefore(now.minus(minimumAge)))
-            .filter(
-                pack ->
-                    2 * liveBytes.find(pack).orElseThrow()
-                        < Math.max(SMALL_PACK_BYTES, packs.find(pack).orElseThrow()));
-    var neededFirst =
-        Stream.concat(
-            damaged.stream().filter(liveBytes::contains),
-            damaged.stream().filter(pack -> !liveBytes.contains(pack)));
-    state.save(
-        new BackupState.Checked(
-            plan.access().url(),
-            began,
-            problemCount == 0 ? Optional.of(began) : last.flatMap(BackupState.Checked::passed),
-            problemCount,
-            neededFirst.limit(MAX_RETIRED).collect(Collectors.toSet()),
-            sparse.limit(MAX_RETIRED).collect(Collectors.toSet()),
-            oldest,
-            locks,
-            versionCount,
-            packs.totalBytes()));
-    state.endReading(plan);
-    if (reported.isPresent()) {
-      state.forget(plan, reported.get());
-    }
-  }
-
-  private void prune(Set<Instant> manifests, PackSizes packs) throws IOException {
-    // The index points into the packs of a tier.
-    for (var pages = packs.stream().gather(Gatherers.windowFixed(INDEX_PAGE)).iterator();
-        pages.hasNext(); ) {
-      Query.FindKnownStripes.inPages(state.index(), pages.next()).forEach(packs::remove);
-    }
-    int all = manifests.size() + packs.count();
-    var deletedManifests = ConcurrentHashMap.<Instant>newKeySet();
-    var deleted = own(new PackSizes());
-    try (var requests = new ParallelRequests(ParallelRequests.SMALL)) {
-      // Manifests go first, so that none is left without its packs.
-      if (!manifests.isEmpty()) {
-        archive
-            .manifests()
-            .forEach(Optional.empty(), new OldestFirst(manifests, deletedManifests, requests));
-        requests.await();
-      }
-      archive.forEachPending(
-          packs,
-          (pack, object) -> delete(requests, pack.created(), object, () -> deleted.put(pack, 0)));
-      requests.await();
-    }
-    int deletedCount = deletedManifests.size() + deleted.count();
-    if (all > 0) {
-      transcript.note(
-          "Pruned %d of %s.%s"
-              .formatted(
-                  deletedCount,
-                  Amounts.count(all, "unneeded object"),
-                  deletedCount < all
-                      ? " The others are locked, or the access key may not delete."
-                      : ""));
-    }
-  }
-
-  /**
-   * Deletes manifests one after the other, so that those which remain have no gap, at which a
-   * restore would have to ask. After the retention was shortened, the locks of newer manifests end
-   * first, and these manifests then wait for the older ones.
-   */
-  private final class OldestFirst implements Manifests.Visitor {
-    private final Set<Instant> expired;
-    private final Set<Instant> deleted;
-    private final ParallelRequests requests;
-    private boolean isWaiting;
-    private boolean hasGap;
-
-    OldestFirst(Set<Instant> expired, Set<Instant> deleted, ParallelRequests requests) {
-      this.expired = expired;
-      this.deleted = deleted;
-      this.requests = requests;
-    }
-
-    @Override
-    public void visit(Instant time, Provider.Listed object) throws IOException {
-      if (isWaiting || !expired.contains(time) || isLocked(time)) {
-        return;
-      }
-      if (hasGap || !archive.manifests().isAuthentic(time, object.name())) {
-        delete(requests, time, object, () -> deleted.add(time));
-      } else if (archive.provider().delete(object)) {
-        deleted.add(time);
-      } else {
-        // An intruder's lock may never end, so it must not stop the pruning.
-        isWaiting = state.longerLocksEnd(plan).isAfter(now);
-        hasGap = !isWaiting;
-      }
-    }
-  }
-
-  private boolean isLocked(Instant created) {
-    return plan.lockedUntil(created).filter(now::isBefore).isPresent();
-  }
-
-  /**
-   * @param afterwards runs if the version was deleted, in one thread at a time
-   */
-  private void delete(
-      ParallelRequests requests, Instant created, Provider.Listed object, Runnable afterwards)
-      throws IOException {
-    if (!isLocked(created)) {
-      requests.start(
-          () -> {
-            if (archive.provider().delete(object)) {
-              synchronized (this) {
-                afterwards.run();
-              }
-            }
-          });
-    }
   }
 }

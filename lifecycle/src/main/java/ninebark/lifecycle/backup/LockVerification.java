@@ -314,7 +314,6 @@ final class LockVerification implements AutoCloseable {
         synchronized (this) {
           hasAnswer = true;
         }
-
         return until.filter(found -> !found.isBefore(end)).isPresent()
             ? LockState.LOCKED
             : LockState.UNLOCKED;

@@ -207,10 +207,8 @@ public final class PartialBackup {
       Transcript transcript,
       StoreTime time)
       throws IOException {
-    var check = new BackupCheck(provider, state, plan, () -> isRootKeySaved, transcript, time);
-    check.setMinimumAge(minimumAge);
-    check.extendRetention(extendedKeep);
-    check.pruneOnlyWith(permission);
-    check.run(readsAll);
+    var options = new BackupCheck.Options(minimumAge, extendedKeep, permission);
+    new BackupCheck(provider, state, plan, () -> isRootKeySaved, transcript, time, options)
+        .run(readsAll);
   }
 }

@@ -868,8 +868,8 @@ class BackupTrustTest {
             store.plan,
             () -> true,
             transcript,
-            StoreTime.at(store.now.toEpochMilli()));
-    check.setClock(time::get);
+            StoreTime.at(store.now.toEpochMilli()),
+            BackupCheck.Options.OF_BACKUP.withClock(time::get));
 
     try {
       check.run(true);
@@ -921,8 +921,8 @@ class BackupTrustTest {
               store.plan,
               () -> true,
               transcript,
-              StoreTime.at(store.now.toEpochMilli()));
-      check.setDailyLockCount(dailyCount);
+              StoreTime.at(store.now.toEpochMilli()),
+              BackupCheck.Options.OF_BACKUP.withDailyLockCount(dailyCount));
       check.run(false);
       assertClean(transcript.page(0));
       if (day == 5) {

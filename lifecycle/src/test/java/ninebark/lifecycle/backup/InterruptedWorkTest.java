@@ -63,9 +63,9 @@ class InterruptedWorkTest {
 
   @Test
   void a_check_continues_at_its_cursor_and_remembers_the_damage_before_it() throws IOException {
-    var packs = writePacks(2 * BackupCheck.PACKS_PER_CURSOR + 50);
+    var packs = writePacks(2 * ContentCheck.PACKS_PER_CURSOR + 50);
     provider.objects.get(packs.get(100))[0] ^= 1;
-    count("read", packs.get(2 * BackupCheck.PACKS_PER_CURSOR + 20));
+    count("read", packs.get(2 * ContentCheck.PACKS_PER_CURSOR + 20));
     assertThatThrownBy(store::check).hasMessageContaining("killed");
     assertThat(store.state.checked(store.plan)).isEmpty();
 
@@ -74,9 +74,9 @@ class InterruptedWorkTest {
         .contains("Continuing the check", packs.get(100) + ": was changed");
     assertThat(requests)
         .containsKeys(
-            packs.subList(2 * BackupCheck.PACKS_PER_CURSOR, packs.size()).toArray(String[]::new));
+            packs.subList(2 * ContentCheck.PACKS_PER_CURSOR, packs.size()).toArray(String[]::new));
     // The catalog and 20 samples are read again.
-    assertThat(packs.subList(0, 2 * BackupCheck.PACKS_PER_CURSOR))
+    assertThat(packs.subList(0, 2 * ContentCheck.PACKS_PER_CURSOR))
         .filteredOn(requests::containsKey)
         .hasSizeLessThan(60);
 
