@@ -155,4 +155,26 @@ class LauncherTest {
     launcher.environment().put("MINIO_VOLUMES", "/drives");
     return launcher.start();
   }
+
+  @Test
+  void a_stub_of_java_as_on_a_mac_is_not_taken_for_the_jdk() throws Exception {
+    Files.copy(Path.of("../ninebark"), folder.resolve("ninebark"));
+    var script =
+        """
+        mkdir -p usr/bin .ci
+        fake() { printf '#!/bin/sh\\n%s\\n' "$2" >"$1" && chmod +x "$1"; }
+        fake usr/bin/java 'exec "${JAVA_HOME:-$INSTALLED}/bin/java" "$@"'
+        fake usr/bin/javac true
+        fake usr/bin/mvn true
+        fake .ci/test 'echo "$JAVA_HOME"'
+        export PATH=$PWD/usr/bin:$PATH
+        env -u JAVA_HOME ./ninebark test
+        JAVA_HOME=$PWD/usr ./ninebark test
+        """;
+    var jdk = System.getProperty("java.home");
+    var shell = new ProcessBuilder("bash", "-c", script).directory(folder.toFile());
+    shell.environment().put("INSTALLED", jdk);
+
+    assertThat(Program.run(shell, DEADLINE).lines()).containsExactly(jdk, jdk);
+  }
 }

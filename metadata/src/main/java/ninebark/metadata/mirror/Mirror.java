@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -433,7 +434,11 @@ final class Mirror implements AutoCloseable {
         var target = into.resolve(file.getFileName());
         var earlier = before.map(folder -> folder.resolve(file.getFileName()));
         if (earlier.isPresent() && isSameTable(file, earlier.get())) {
-          Files.createLink(target, earlier.get());
+          try {
+            Files.createLink(target, earlier.get());
+          } catch (FileSystemException withoutHardLinks) {
+            copyFile(file, target);
+          }
         } else {
           copyFile(file, target);
         }

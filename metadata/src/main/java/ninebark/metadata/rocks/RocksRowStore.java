@@ -27,7 +27,6 @@ import ninebark.storagenode.shard.RocksManifest;
 import ninebark.storagenode.shard.RocksMemory;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
-import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
@@ -86,6 +85,7 @@ public final class RocksRowStore implements AutoCloseable {
   private static final int DELETED_RUN = 10_000;
 
   private final RocksDB db;
+  private final RocksCheckpoint checkpoints;
   private final Map<Family, ColumnFamilyHandle> families;
   private final List<AutoCloseable> owned;
   private final WriteOptions withoutLog;
@@ -102,6 +102,7 @@ public final class RocksRowStore implements AutoCloseable {
       RocksDB db, Map<Family, ColumnFamilyHandle> families, List<AutoCloseable> owned)
       throws IOException {
     this.db = db;
+    this.checkpoints = new RocksCheckpoint(db);
     this.families = families;
     this.owned = owned;
     this.withoutLog = new WriteOptions().setDisableWAL(true);
@@ -516,8 +517,8 @@ public final class RocksRowStore implements AutoCloseable {
   }
 
   private void link(Path folder) throws IOException {
-    try (var checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(folder.toString());
+    try {
+      checkpoints.write(folder);
     } catch (RocksDBException e) {
       throw new IOException(
           "cannot copy the rows of the index to " + folder + ": " + Failures.describe(e), e);
@@ -531,8 +532,8 @@ public final class RocksRowStore implements AutoCloseable {
    * @param folder a new folder in an existing one that nothing else uses
    */
   public void checkpointToInspect(Path folder) throws IOException {
-    try (var checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(folder.toString());
+    try {
+      checkpoints.write(folder);
     } catch (RocksDBException e) {
       throw failure("cannot copy the rows of the index to inspect them", e);
     }

@@ -34,6 +34,8 @@ import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("gate")
@@ -226,6 +228,7 @@ public class RaftIndexTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void no_port_is_opened() throws Exception {
     try (var index = open()) {
       bucket(index, "bucket");

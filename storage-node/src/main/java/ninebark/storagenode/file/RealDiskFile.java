@@ -3,6 +3,7 @@ package ninebark.storagenode.file;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ final class RealDiskFile implements DiskFile {
   private Optional<FileChannel> direct = Optional.empty();
 
   private boolean directRefused = PageCache.bypass().isEmpty();
+  private boolean hasWrittenDirectly;
 
   RealDiskFile(Path path, OpenFiles.OpenFile file, boolean finished) {
     this.path = path;
@@ -96,9 +98,9 @@ final class RealDiskFile implements DiskFile {
         writeAll(channel, batch, start);
         batch.clear();
         int pages = length / PAGE_BYTES * PAGE_BYTES;
-        writeDirect(buffer.slice(buffer.position(), pages), end);
-        buffer.position(buffer.position() + pages);
-        start = end + pages;
+        int written = writeDirect(buffer.slice(buffer.position(), pages), end) ? pages : 0;
+        buffer.position(buffer.position() + written);
+        start = end + written;
       }
       batch.add(buffer);
       end += length;
@@ -151,10 +153,26 @@ final class RealDiskFile implements DiskFile {
     return direct.isPresent();
   }
 
-  private void writeDirect(ByteBuffer from, long position) throws IOException {
-    long at = position;
-    while (from.hasRemaining()) {
-      at += direct.orElseThrow().write(from, at);
+  /**
+   * Returns false if the bytes must be written through the page cache instead. Some file systems,
+   * such as mergerfs, open a file for direct writes and then refuse them. If the drive is at fault,
+   * the second write or its sync reports that.
+   */
+  private boolean writeDirect(ByteBuffer from, long position) throws IOException {
+    try {
+      for (long at = position; from.hasRemaining(); ) {
+        at += direct.orElseThrow().write(from, at);
+      }
+      hasWrittenDirectly = true;
+      return true;
+    } catch (IOException refusal) {
+      if (hasWrittenDirectly || refusal instanceof ClosedChannelException) {
+        throw refusal;
+      }
+      LOG.debug("{}: written through the page cache: {}", path, refusal.getMessage());
+      directRefused = true;
+      closeDirect();
+      return false;
     }
   }
 

@@ -16,6 +16,8 @@ import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class RealDiskFilesTest {
@@ -65,6 +67,7 @@ class RealDiskFilesTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void few_of_many_complete_files_are_open_and_all_can_be_read_concurrently() throws Exception {
     long seed = System.nanoTime();
     System.out.println(

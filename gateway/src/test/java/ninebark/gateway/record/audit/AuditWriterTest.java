@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class AuditWriterTest {
@@ -47,6 +49,7 @@ class AuditWriterTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /dev/full")
   void a_full_disk_is_reported_and_blocks_no_request() throws Exception {
     Files.createSymbolicLink(folder.resolve("audit-000000000001.jsonl"), Path.of("/dev/full"));
     var meters = new SimpleMeterRegistry();
