@@ -117,6 +117,8 @@ gateway:
   ldap: null
   # OpenID Connect provider for logins to the console, see deploy/docs/start/CONSOLE.md: {issuer: "https://...", client-id: "...", client-secret: "...", role: "arn:..."}.
   openid: null
+  # OpenID Connect providers with a private authority or an inner address, see deploy/docs/guides/USERS.md: [{issuer: "https://...", address: "https://...", authority: ca.pem}].
+  openid-routes: []
   # Web servers, brokers and queues that buckets may notify of changes, see deploy/docs/guides/EVENTS.md: {thumbnails: {url: "https://...", secret: "..."}}.
   destinations: {}
   # Memory for requests and responses of clients. When it is short, the slowest clients are disconnected.

@@ -11,6 +11,7 @@ import ninebark.gateway.access.Authorizer;
 import ninebark.gateway.access.Explanation;
 import ninebark.gateway.access.Requirements;
 import ninebark.gateway.access.federation.LdapDirectory;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.access.policy.Assumption;
 import ninebark.gateway.access.policy.ConditionValues;
@@ -51,11 +52,12 @@ public final class AccessExplainer {
       RequestAuthorizer authorizer,
       Identities identities,
       Optional<LdapDirectory> directory,
+      List<ProviderRoute> routes,
       InstantSource clock) {
     this.authorizer = authorizer;
     this.identities = identities;
     this.clock = clock;
-    this.logins = new LoginExplainer(identities, directory, clock);
+    this.logins = new LoginExplainer(identities, directory, routes, clock);
   }
 
   /**

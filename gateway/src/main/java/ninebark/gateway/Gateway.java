@@ -262,7 +262,7 @@ public final class Gateway implements Worker.Owner {
             index,
             replicationTargets,
             new ReplicatedSettings(index, destinations));
-    var iamApi = new IamApi(identities, secrets, directory);
+    var iamApi = new IamApi(identities, secrets, directory, config.openidRoutes());
     var requestAudit = new RequestAudit(audit);
     var recorder = new RequestRecorder(requestAudit, bucketLogs, traffic, tracer, clock, registry);
     var services =
@@ -300,13 +300,14 @@ public final class Gateway implements Worker.Owner {
                     .isEmpty(),
             pipeline);
     var server = HttpServer.start("gateway", listen, config.http(), memory, certificates, s3);
-    var explainer = new AccessExplainer(authorizer, identities, directory, clock);
+    var explainer =
+        new AccessExplainer(authorizer, identities, directory, config.openidRoutes(), clock);
     var console =
         new Console.Gateway(
             pipeline,
             iamApi,
             directory.isPresent(),
-            config.openid().map(CodeLogin::new),
+            config.openid().map(login -> new CodeLogin(login, config.openidRoutes())),
             explainer::isAllowed,
             audit,
             identities,

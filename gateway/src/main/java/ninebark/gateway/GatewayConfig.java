@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.access.federation.CodeLoginConfig;
 import ninebark.gateway.access.federation.LdapConfig;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.events.destination.DestinationConfig;
 import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.PathPrefixes;
@@ -28,6 +29,7 @@ import ninebark.gateway.s3.backend.MinioCompatibility;
  * @param minioCompatibility behaviour of MinIO that S3 does not have
  * @param ldap the server whose users may log in with their passwords
  * @param openid the provider at which people log in to the web console
+ * @param openidRoutes to providers with a private authority or an inner address
  * @param destinations receivers of notifications, by the name in their ARN
  * @param clientMemoryBytes memory for requests, bodies and responses of clients; when it is short,
  *     the slowest clients lose theirs
@@ -43,9 +45,11 @@ public record GatewayConfig(
     MinioCompatibility minioCompatibility,
     Optional<LdapConfig> ldap,
     Optional<CodeLoginConfig> openid,
+    List<ProviderRoute> openidRoutes,
     Map<String, DestinationConfig> destinations,
     long clientMemoryBytes) {
   public GatewayConfig {
+    openidRoutes = List.copyOf(openidRoutes);
     destinations = Map.copyOf(destinations);
     baseDomains = baseDomains.stream().map(HostName::normalized).toList();
   }
@@ -62,6 +66,7 @@ public record GatewayConfig(
           MinioCompatibility.DEFAULT,
           Optional.empty(),
           Optional.empty(),
+          List.of(),
           Map.of(),
           48L << 20);
 

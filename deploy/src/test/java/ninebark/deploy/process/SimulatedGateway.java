@@ -419,6 +419,7 @@ public final class SimulatedGateway {
         usual.minioCompatibility(),
         usual.ldap(),
         usual.openid(),
+        usual.openidRoutes(),
         Map.of(
             "simulated",
             new DestinationConfig(

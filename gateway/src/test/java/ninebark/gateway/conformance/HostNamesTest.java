@@ -26,6 +26,7 @@ class HostNamesTest {
         .forEach(name -> TestBuckets.make(http, name));
     http.put("/photos/key", "photo");
     http.put("/my.photos/key", "photo");
+    http.put("/s3.photos/key", "photo");
     http.put("/other/key", "other");
     TestBuckets.make(SignedHttp.other(store), "shared");
   }
@@ -45,6 +46,8 @@ class HostNamesTest {
         "store",
         "app_minio_1:9000",
         "minio.localhost",
+        "s3.myapp.localhost:9000",
+        "minio.myapp.localhost",
         "s3.localhost.",
         "host.docker.internal:9000",
         "store.default.svc",
@@ -70,7 +73,8 @@ class HostNamesTest {
         "photos.localhost:9000",
         "photos.s3.localhost",
         "PHOTOS.s3.localhost.:9000",
-        "my.photos.s3.localhost"
+        "my.photos.s3.localhost",
+        "s3.photos.s3.localhost"
       })
   void a_name_below_a_base_domain_has_the_bucket_in_front(String name) {
     assertThat(http.get("/key", "host: " + name).text()).isEqualTo("photo");
@@ -83,6 +87,7 @@ class HostNamesTest {
         "photos.s3.example.org",
         "photos.minio:9000",
         "s3.photos.store.example.org",
+        "s3.photos.localhost",
         "minio.photos.s3.example.org",
         "my.photos.s3.example.org",
         "photos.host.docker.internal",

@@ -108,6 +108,7 @@ class NotificationTest {
         usual.minioCompatibility(),
         usual.ldap(),
         usual.openid(),
+        usual.openidRoutes(),
         Map.of(
             "hook",
             webhook(url, Optional.of("secret")),

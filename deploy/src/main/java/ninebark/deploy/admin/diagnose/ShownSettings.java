@@ -43,6 +43,7 @@ final class ShownSettings {
           "gateway.ldap.authority",
           "gateway.openid.clientId",
           "gateway.openid.role",
+          "gateway.openidRoutes.authority",
           "gateway.destinations.*.topic",
           "gateway.destinations.*.authority",
           "classes.*.scheme.generator",
@@ -70,6 +71,8 @@ final class ShownSettings {
           "keyService.endpoint",
           "gateway.ldap.url",
           "gateway.openid.issuer",
+          "gateway.openidRoutes.issuer",
+          "gateway.openidRoutes.address",
           "gateway.destinations.*.url");
 
   private static final Pattern URL =

@@ -8,6 +8,7 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -35,6 +36,7 @@ public final class CodeLogin {
   private static final Duration PAUSE = Duration.ofSeconds(5);
 
   private final CodeLoginConfig config;
+  private final ProviderRoute route;
   private final SecureRandom random = new SecureRandom();
   private final Semaphore exchanges = new Semaphore(MAX_EXCHANGES);
   private Optional<Endpoints> endpoints = Optional.empty();
@@ -46,7 +48,8 @@ public final class CodeLogin {
    */
   private record Endpoints(String page, String tokens) {}
 
-  public CodeLogin(CodeLoginConfig config) {
+  public CodeLogin(CodeLoginConfig config, List<ProviderRoute> routes) {
+    this.route = ProviderRoute.to(config.issuer(), routes);
     this.config = config;
   }
 
@@ -103,7 +106,7 @@ public final class CodeLogin {
     if (!exchanges.tryAcquire()) {
       throw new IOException("too many people log in at the same time");
     }
-    try (var client = new ProviderClient(thumbprints, AddressRule.DECLARED)) {
+    try (var client = new ProviderClient(route, thumbprints, AddressRule.DECLARED)) {
       return JsonMapper.shared()
           .readTree(client.post(address, PercentCoding.encodeForm(parameters)))
           .path("id_token")
@@ -147,13 +150,13 @@ public final class CodeLogin {
     }
     attemptNanos = now;
     endpoints = Optional.empty();
-    try (var client = new ProviderClient(thumbprints, AddressRule.DECLARED)) {
+    try (var client = new ProviderClient(route, thumbprints, AddressRule.DECLARED)) {
       var discovery = PublishedKeys.discover(client, config.issuer());
       var found =
           new Endpoints(
               discovery.path("authorization_endpoint").asString(""),
               discovery.path("token_endpoint").asString(""));
-      if (!ProviderClient.isAllowed(found.page) || !ProviderClient.isAllowed(found.tokens)) {
+      if (!ProviderClient.isAllowed(found.page) || !route.allows(found.tokens)) {
         throw new IOException("the identity provider has no addresses with https for logins");
       }
       endpoints = Optional.of(found);

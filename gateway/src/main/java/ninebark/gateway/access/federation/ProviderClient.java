@@ -16,6 +16,7 @@ import javax.net.ssl.TrustManager;
 import ninebark.gateway.http.client.AddressRule;
 import ninebark.gateway.http.client.WebClient;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.AuthorityTrust;
 
 /** Fetches the documents of an identity provider. Threads: one. */
 final class ProviderClient implements AutoCloseable {
@@ -29,22 +30,32 @@ final class ProviderClient implements AutoCloseable {
               + "|http://(localhost|127\\.[0-9]+\\.[0-9]+\\.[0-9]+|\\[::1])(:[0-9]+)?(/[^?#]*)?");
 
   private final AddressRule addresses;
+  private final ProviderRoute route;
   private final WebClient client;
 
   /**
-   * @param thumbprints of certificates to accept in addition to those of public authorities
+   * @param thumbprints of certificates to accept in addition to those of the route's authorities
    */
-  ProviderClient(Set<String> thumbprints, AddressRule addresses) throws IOException {
+  ProviderClient(ProviderRoute route, Set<String> thumbprints, AddressRule addresses)
+      throws IOException {
     this.addresses = addresses;
+    this.route = route;
     var tls =
-        thumbprints.isEmpty() ? Optional.<SSLContext>empty() : Optional.of(trusting(thumbprints));
+        thumbprints.isEmpty() && route.authority().isEmpty()
+            ? Optional.<SSLContext>empty()
+            : Optional.of(trusting(route, thumbprints));
     client = new WebClient(addresses, tls, TIMEOUT, MAX_BYTES);
   }
 
-  private static SSLContext trusting(Set<String> thumbprints) throws IOException {
+  private static SSLContext trusting(ProviderRoute route, Set<String> thumbprints)
+      throws IOException {
     try {
+      var authorities =
+          route.authority().isPresent()
+              ? AuthorityTrust.read(route.authority().get())
+              : AuthorityTrust.ofPublicAuthorities();
       var context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {new ThumbprintTrust(thumbprints)}, null);
+      context.init(null, new TrustManager[] {new ThumbprintTrust(authorities, thumbprints)}, null);
       return context;
     } catch (GeneralSecurityException failed) {
       throw new IOException("TLS: cannot be used", failed);
@@ -58,12 +69,12 @@ final class ProviderClient implements AutoCloseable {
 
   /** Returns the body of a successful response. */
   byte[] get(String url) throws IOException {
-    return send(url, Optional.empty());
+    return send(route.translate(url), Optional.empty());
   }
 
   /** Sends a form and returns the body of a successful response. */
   byte[] post(String url, String form) throws IOException {
-    return send(url, Optional.of(form));
+    return send(route.translate(url), Optional.of(form));
   }
 
   private byte[] send(String url, Optional<String> form) throws IOException {
@@ -93,7 +104,7 @@ final class ProviderClient implements AutoCloseable {
 
   private HttpRequest.Builder request(String url) throws IOException {
     // With TLS, a name that resolves to another address the second time reaches no other server.
-    if (!isAllowed(url) || (addresses == AddressRule.PUBLIC && !url.startsWith("https:"))) {
+    if (!route.allows(url) || (addresses == AddressRule.PUBLIC && !url.startsWith("https:"))) {
       throw new IOException("found the address '" + url + "', expected one with https");
     }
     try {

@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
  * @see <a href="https://openid.net/specs/openid-connect-discovery-1_0.html">OpenID Connect
  *     Discovery</a>
  */
-record PublishedKeys(String issuer, Set<String> thumbprints, AddressRule addresses)
+record PublishedKeys(ProviderRoute route, Set<String> thumbprints, AddressRule addresses)
     implements JWKSetSource<SecurityContext> {
   private static final Logger LOG = LoggerFactory.getLogger(PublishedKeys.class);
   private static final String DISCOVERY = "/.well-known/openid-configuration";
@@ -33,7 +33,8 @@ record PublishedKeys(String issuer, Set<String> thumbprints, AddressRule address
   public JWKSet getJWKSet(
       JWKSetCacheRefreshEvaluator refresh, long currentTime, SecurityContext context)
       throws RemoteKeySourceException {
-    try (var client = new ProviderClient(thumbprints, addresses)) {
+    var issuer = route.issuer();
+    try (var client = new ProviderClient(route, thumbprints, addresses)) {
       var keys = client.get(discover(client, issuer).path("jwks_uri").asString(""));
       return JWKSet.load(new ByteArrayInputStream(keys));
     } catch (IOException | ParseException failed) {

@@ -3,7 +3,6 @@ package ninebark.gateway.access.federation;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -12,12 +11,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import ninebark.storagenode.trust.AuthorityTrust;
 
 /**
- * Accepts the certificates of public authorities, and chains that contain a certificate with a
+ * Accepts the certificates of given authorities, and chains that contain a certificate with a
  * registered thumbprint. Names and dates are checked in both cases. Threads: safe.
  *
  * @see <a
@@ -26,28 +24,29 @@ import ninebark.storagenode.trust.AuthorityTrust;
  */
 final class ThumbprintTrust extends X509ExtendedTrustManager {
   private final Set<String> thumbprints;
-  private final X509ExtendedTrustManager publicAuthorities;
+  private final X509ExtendedTrustManager authorities;
 
-  ThumbprintTrust(Set<String> thumbprints) throws GeneralSecurityException {
+  ThumbprintTrust(X509ExtendedTrustManager authorities, Set<String> thumbprints) {
+    this.authorities = authorities;
     this.thumbprints = thumbprints;
-    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init((KeyStore) null); // The public authorities that Java knows.
-    this.publicAuthorities = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
     try {
-      publicAuthorities.checkServerTrusted(chain, authType, engine);
-    } catch (CertificateException notPublic) {
+      authorities.checkServerTrusted(chain, authType, engine);
+    } catch (CertificateException untrusted) {
       for (var certificate : chain) {
         if (thumbprints.contains(thumbprint(certificate))) {
           trustingOnly(certificate).checkServerTrusted(chain, authType, engine);
           return;
         }
       }
-      throw notPublic;
+      throw new CertificateException(
+          "the provider sends no certificate with a registered thumbprint, so a private authority must be named in gateway.openid-routes: "
+              + untrusted.getMessage(),
+          untrusted);
     }
   }
 
@@ -71,7 +70,7 @@ final class ThumbprintTrust extends X509ExtendedTrustManager {
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return publicAuthorities.getAcceptedIssuers();
+    return authorities.getAcceptedIssuers();
   }
 
   // The client of the JDK uses engines only.

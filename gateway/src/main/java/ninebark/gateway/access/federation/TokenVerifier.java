@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import ninebark.gateway.access.federation.LoginException.Reason;
+import ninebark.gateway.http.client.AddressRule;
 
 /**
  * Verifies tokens of OpenID Connect providers. The keys of a provider are cached, and fetched again
@@ -63,6 +64,12 @@ public final class TokenVerifier {
 
   private final Cache<PublishedKeys, JWKSource<SecurityContext>> keys =
       Caffeine.newBuilder().maximumSize(MAX_PROVIDERS).executor(Runnable::run).build();
+
+  private final List<ProviderRoute> routes;
+
+  public TokenVerifier(List<ProviderRoute> routes) {
+    this.routes = routes;
+  }
 
   /** Returns true for the URLs that a provider may have. */
   public static boolean isAllowed(String issuer) {
@@ -107,9 +114,13 @@ public final class TokenVerifier {
   }
 
   private JWTClaimsSet signedClaims(OpenIdProvider provider, String token) throws LoginException {
+    // A route leads into the store's own network, which not every account may reach.
+    var route =
+        ProviderRoute.to(
+            provider.issuer(), provider.addresses() == AddressRule.DECLARED ? routes : List.of());
     var source =
         keys.get(
-            new PublishedKeys(provider.issuer(), provider.thumbprints(), provider.addresses()),
+            new PublishedKeys(route, provider.thumbprints(), provider.addresses()),
             TokenVerifier::cached);
     var processor = new DefaultJWTProcessor<SecurityContext>();
     processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, source));

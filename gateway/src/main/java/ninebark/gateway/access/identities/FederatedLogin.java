@@ -11,6 +11,7 @@ import ninebark.gateway.access.Account;
 import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.access.federation.LoginException;
 import ninebark.gateway.access.federation.OpenIdProvider;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.federation.TokenVerifier;
 import ninebark.gateway.access.federation.VerifiedToken;
 import ninebark.gateway.access.policy.Caller;
@@ -33,9 +34,11 @@ public final class FederatedLogin {
 
   private final Identities identities;
   private final Optional<LdapDirectory> directory;
-  private final TokenVerifier verifier = new TokenVerifier();
+  private final TokenVerifier verifier;
 
-  public FederatedLogin(Identities identities, Optional<LdapDirectory> directory) {
+  public FederatedLogin(
+      Identities identities, Optional<LdapDirectory> directory, List<ProviderRoute> routes) {
+    this.verifier = new TokenVerifier(routes);
     this.identities = identities;
     this.directory = directory;
   }

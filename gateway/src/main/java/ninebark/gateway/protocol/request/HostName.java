@@ -80,7 +80,14 @@ public sealed interface HostName {
       }
     }
     if (!bucket.equals(name)) {
-      return Unknown.STORE_LABELS.contains(bucket) ? new OfStore() : new OfBucket(bucket);
+      if (Unknown.STORE_LABELS.contains(bucket)) {
+        return new OfStore();
+      }
+      // Developers give their services names such as s3.myapp.localhost.
+      var unknown = new Unknown(name);
+      if (!name.equals(bucket + ".localhost") || !unknown.isUsualForStores()) {
+        return new OfBucket(bucket);
+      }
     }
     return name.length() > Unknown.MAX_CHARS || Unknown.NEVER_OF_BUCKET.matcher(name).matches()
         ? new OfStore()

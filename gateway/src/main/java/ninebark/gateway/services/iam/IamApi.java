@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ninebark.gateway.access.federation.LdapDirectory;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.identities.FederatedLogin;
 import ninebark.gateway.access.identities.IamException;
 import ninebark.gateway.access.identities.Identities;
@@ -84,11 +85,15 @@ public final class IamApi {
   /**
    * @param directory users who may log in with a password
    */
-  public IamApi(Identities identities, SecretBox secrets, Optional<LdapDirectory> directory) {
+  public IamApi(
+      Identities identities,
+      SecretBox secrets,
+      Optional<LdapDirectory> directory,
+      List<ProviderRoute> routes) {
     this.identities = identities;
     this.verifier = new SignatureVerifier(identities, Optional.empty());
     this.secrets = secrets;
-    this.federatedLogin = new FederatedLogin(identities, directory);
+    this.federatedLogin = new FederatedLogin(identities, directory, routes);
   }
 
   /**

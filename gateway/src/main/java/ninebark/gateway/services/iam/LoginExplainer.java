@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import ninebark.gateway.access.federation.LdapDirectory;
 import ninebark.gateway.access.federation.LoginException;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.access.identities.DirectoryLogin;
 import ninebark.gateway.access.identities.FederatedLogin;
 import ninebark.gateway.access.identities.IamException;
@@ -34,10 +35,13 @@ public final class LoginExplainer {
    * @param directory users who may log in with a password
    */
   public LoginExplainer(
-      Identities identities, Optional<LdapDirectory> directory, InstantSource clock) {
+      Identities identities,
+      Optional<LdapDirectory> directory,
+      List<ProviderRoute> routes,
+      InstantSource clock) {
     this.identities = identities;
     this.directory = directory;
-    this.login = new FederatedLogin(identities, Optional.empty());
+    this.login = new FederatedLogin(identities, Optional.empty(), routes);
     this.clock = clock;
   }
 

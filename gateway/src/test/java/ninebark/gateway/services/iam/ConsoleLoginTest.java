@@ -9,11 +9,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.access.federation.CodeLoginConfig;
+import ninebark.gateway.access.federation.ProviderRoute;
 import ninebark.gateway.http.HttpServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,11 +33,22 @@ class ConsoleLoginTest {
   @BeforeAll
   static void open() throws Exception {
     provider = new TestProvider();
+    // Only browsers could reach this address.
+    provider.outerAddress = Optional.of("https://localhost:1");
+    var route =
+        new ProviderRoute(
+            provider.issuer(), Optional.of(provider.address()), Optional.empty(), Optional.empty());
     var role = "arn:aws:iam::" + TestStore.ROOT.number() + ":role/staff";
     var config =
         new CodeLoginConfig(
             provider.issuer(), TestProvider.CLIENT, Optional.of("secret of the console"), role);
-    store = TestStore.start(was -> Changed.with(was, "openid", Optional.of(config)));
+    store =
+        TestStore.start(
+            was ->
+                Changed.with(
+                    Changed.with(was, "openid", Optional.of(config)),
+                    "openidRoutes",
+                    List.of(route)));
     admin = store.admin(Map.of());
     try (var iam = store.iam()) {
       var arn =

@@ -25,6 +25,7 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -39,6 +40,9 @@ final class TestProvider implements AutoCloseable {
 
   /** The challenge of the login that goes on. */
   volatile String challenge = "";
+
+  /** The address that its documents and tokens name in place of its listener. */
+  volatile Optional<String> outerAddress = Optional.empty();
 
   /** The responses so far. */
   final AtomicInteger served = new AtomicInteger();
@@ -125,8 +129,13 @@ final class TestProvider implements AutoCloseable {
     exchange.close();
   }
 
+  /** Returns scheme, host and port of the listener. */
+  String address() {
+    return address;
+  }
+
   String issuer() {
-    return address + "/staff";
+    return outerAddress.orElse(address) + "/staff";
   }
 
   /** Returns the name with which ARNs end and condition keys begin. */
