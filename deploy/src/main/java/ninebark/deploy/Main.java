@@ -42,6 +42,7 @@ import ninebark.deploy.admin.watch.WatchCommand;
 import ninebark.deploy.process.CarrierThreads;
 import ninebark.deploy.process.Version;
 import ninebark.deploy.setup.member.NotAdmittedException;
+import ninebark.deploy.setup.minio.McDocuments;
 import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -111,6 +112,9 @@ public final class Main implements Runnable {
   @Spec private CommandSpec spec;
 
   public static void main(String[] arguments) {
+    if (arguments.length > 0 && arguments[0].equals(McDocuments.COMMAND)) {
+      System.exit(McDocuments.run(List.of(arguments).subList(1, arguments.length)));
+    }
     CarrierThreads.watch();
     System.exit(run(arguments));
   }

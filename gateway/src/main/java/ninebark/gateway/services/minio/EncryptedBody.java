@@ -35,7 +35,7 @@ import org.bouncycastle.crypto.params.Argon2Parameters;
  * byte, 0x80 for the last fragment and 0 for others, and the tag of an empty text with the number
  * 0. Threads: safe.
  */
-final class EncryptedBody {
+public final class EncryptedBody {
   private static final int SALT_BYTES = 32;
   private static final int NONCE_BYTES = 8;
   private static final int HEAD_BYTES = SALT_BYTES + 1 + NONCE_BYTES;
@@ -59,7 +59,7 @@ final class EncryptedBody {
   private EncryptedBody() {}
 
   /** Encrypts a response with the algorithm that all clients can read. */
-  static byte[] encrypt(String secretKey, byte[] text) {
+  public static byte[] encrypt(String secretKey, byte[] text) {
     return encrypt(secretKey, text, ARGON2_AES);
   }
 
