@@ -3,7 +3,9 @@ package ninebark.metadata;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The time of a store, which no wrong clock can use to destroy data early. Pure.
@@ -16,7 +18,7 @@ import java.util.List;
  *
  * <p>All numbers are milliseconds, and all but the first and {@code gainedMillis} count from 1970.
  *
- * @param runningMillis how long the store has run, by the monotonic clocks of its processes
+ * @param runningMillis a count that advances with the monotonic clocks of the running processes
  * @param wallMillis what the wall clocks of most machines show
  * @param steadyMillis the time that never jumps ahead, unless an operator confirms the date
  * @param gainedMillis how much of the present gap the steady time has caught up; it is given back
@@ -42,6 +44,12 @@ public record StoreTime(
   /** To close a gap takes so many times its length. */
   public static final int CATCH_UP_FACTOR = 10;
 
+  /**
+   * The time slows down for clocks that are behind by less, which is also what S3 tolerates in
+   * signatures. A larger step back needs an operator, because it shortens new locks if it is wrong.
+   */
+  private static final long MAX_SLOWED_MILLIS = Duration.ofMinutes(15).toMillis();
+
   private static final int MAX_ESTIMATES = 8;
 
   /**
@@ -50,7 +58,23 @@ public record StoreTime(
    *
    * @param errorMillis how far the date jumped when the clocks were corrected; 0 until then
    */
-  public record Estimate(long fromMillis, long untilMillis, long errorMillis) {}
+  public record Estimate(long fromMillis, long untilMillis, long errorMillis) {
+    /**
+     * The period cannot really have begun after the present, so such an error came from a wrong
+     * clock.
+     */
+    private Estimate limitedTo(long date) {
+      return new Estimate(fromMillis, untilMillis, Math.min(errorMillis, date - fromMillis));
+    }
+
+    /** Returns a period that covers both, which keeps more, never less. */
+    private Estimate joined(Estimate next) {
+      return new Estimate(
+          Math.min(fromMillis, next.fromMillis),
+          Math.max(untilMillis, next.untilMillis),
+          Math.max(errorMillis, next.errorMillis));
+    }
+  }
 
   public StoreTime {
     estimates = List.copyOf(estimates);
@@ -121,12 +145,15 @@ public record StoreTime(
     long witnessed = steadyMillis + running - runningMillis;
     long continuedDate = dateMillis + running - runningMillis;
     long gap = wall - witnessed;
-    if (-gap > gainedMillis + TOLERANCE_MILLIS) {
-      return new StoreTime(
-          running, wall, witnessed, gainedMillis, continuedDate, estimatedUntil(continuedDate));
-    }
     // Both times are rounded, so that many short steps add up to as much as one long step.
     long limit = running / CATCH_UP_FACTOR - runningMillis / CATCH_UP_FACTOR;
+    long slowed = areClocksBehind() && -gap <= MAX_SLOWED_MILLIS ? limit : 0;
+    if (-gap - slowed > gainedMillis + TOLERANCE_MILLIS) {
+      long estimated = continuedDate - slowed;
+      return new StoreTime(
+          running, wall, witnessed - slowed, gainedMillis, estimated, estimatedUntil(estimated));
+    }
+
     // Only a gap that the previous reading has shown too can have shrunk since then.
     long knownGap = Math.max(0, wallMillis - steadyMillis);
     long step = Math.clamp(gap, -gainedMillis - limit, Math.min(limit, knownGap));
@@ -152,6 +179,15 @@ public record StoreTime(
         estimatesAfterCorrection(dateMillis, wallMillis));
   }
 
+  /**
+   * Returns this time with a running time that other processes can continue. Until the index keeps
+   * the time, each process counts from its own start.
+   */
+  public StoreTime withCommonOrigin() {
+    return new StoreTime(
+        steadyMillis - gainedMillis, wallMillis, steadyMillis, gainedMillis, dateMillis, estimates);
+  }
+
   /** Begins or extends the newest estimate, which stays open while the clocks are behind. */
   private List<Estimate> estimatedUntil(long date) {
     var all = new ArrayList<>(estimates);
@@ -162,23 +198,23 @@ public record StoreTime(
 
   /** Closes the open estimate, and forgets it unless its dates were too early. */
   private List<Estimate> estimatesAfterCorrection(long estimatedDate, long date) {
-    if (!areClocksBehind()) {
+    if (estimates.isEmpty()) {
       return estimates;
     }
     var all = new ArrayList<>(estimates);
-    long from = all.removeLast().fromMillis;
-    if (date - estimatedDate > PRECISION_MILLIS) {
-      all.add(new Estimate(from, estimatedDate, date - estimatedDate));
+    if (areClocksBehind()) {
+      all.add(new Estimate(all.removeLast().fromMillis, estimatedDate, date - estimatedDate));
     }
+    all.replaceAll(each -> each.limitedTo(date));
+    all.removeIf(each -> each.errorMillis <= PRECISION_MILLIS);
     if (all.size() > MAX_ESTIMATES) {
-      // To join the two oldest periods keeps more, never less.
-      var first = all.removeFirst();
-      var second = all.removeFirst();
-      all.addFirst(
-          new Estimate(
-              Math.min(first.fromMillis, second.fromMillis),
-              Math.max(first.untilMillis, second.untilMillis),
-              Math.max(first.errorMillis, second.errorMillis)));
+      int smallest =
+          IntStream.range(1, all.size())
+              .boxed()
+              .min(Comparator.comparingLong(at -> all.get(at - 1).joined(all.get(at)).errorMillis))
+              .orElseThrow();
+      var next = all.remove(smallest);
+      all.set(smallest - 1, all.get(smallest - 1).joined(next));
     }
     return all;
   }

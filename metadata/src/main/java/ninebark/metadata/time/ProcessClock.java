@@ -80,10 +80,12 @@ public final class ProcessClock implements StoreClock {
    */
   void set(StoreTime known, OptionalLong wallMillis, boolean isAlone, boolean isRecorded) {
     long tick = tickMillis();
+    // The running time gets another origin when the index begins to keep it.
+    var before = basis.filter(old -> old.isRecorded == isRecorded);
     long running =
-        Math.max(known.runningMillis(), basis.map(old -> runningMillis(old, tick)).orElse(0L));
+        Math.max(known.runningMillis(), before.map(old -> runningMillis(old, tick)).orElse(0L));
     var time = known.advancedTo(running, wallMillis.orElse(known.expectedWall(running)));
-    long jumped = basis.map(old -> lastJump(old, time)).orElse(running);
+    long jumped = before.map(old -> lastJump(old, time)).orElse(running);
     basis = Optional.of(new Basis(time, tick, isAlone, isRecorded, jumped));
   }
 

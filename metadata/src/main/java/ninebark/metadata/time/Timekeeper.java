@@ -73,6 +73,9 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   private final BackgroundLoop loop =
       new BackgroundLoop("timekeeping", Cost.CONSTANT, INTERVAL, this::runOnce);
 
+  /** Guarded by the lock. */
+  private boolean hasHeardMajority;
+
   private volatile Optional<StoreTime> recorded = Optional.empty();
   private volatile Map<String, Duration> wrongClocks = Map.of();
   private volatile List<String> rightClocks = List.of();
@@ -125,8 +128,8 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   /**
    * Sets the clock of this process.
    *
-   * @throws IOException if the index does not respond, or if the clock was never set and too few
-   *     machines report their time
+   * @throws IOException if the index does not respond, or if a majority of the machines has never
+   *     reported its time
    */
   private void synchronize() throws IOException {
     lock.lock();
@@ -140,7 +143,8 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
           peers.isEmpty()
               ? OptionalLong.of(clock.machine().millis())
               : compare(peers.get(), known.map(StoreTime::dateMillis).orElse(0L));
-      if (wall.isEmpty() && !clock.isSet()) {
+      hasHeardMajority |= wall.isPresent();
+      if (!hasHeardMajority) {
         if (isRecorded || known.isEmpty()) {
           throw new IOException("too few machines of the index have reported their time");
         }
@@ -148,7 +152,8 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
         wall = OptionalLong.of(clock.machine().millis());
       }
       var from = known.isPresent() ? known.get() : StoreTime.at(wall.orElseThrow());
-      clock.set(from, wall, peers.isEmpty(), isRecorded);
+      boolean isFirstRecord = isRecorded && !isRecorded() && recorded.isEmpty();
+      clock.set(isFirstRecord ? from.withCommonOrigin() : from, wall, peers.isEmpty(), isRecorded);
     } finally {
       lock.unlock();
     }

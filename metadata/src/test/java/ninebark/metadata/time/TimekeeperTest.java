@@ -1,6 +1,7 @@
 package ninebark.metadata.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -197,7 +198,7 @@ class TimekeeperTest {
     for (int step = 0; step < 400; step++) {
       long error = random.nextInt(3) == 0 ? 0 : anyError(random);
       long downtime = random.nextBoolean() ? 0 : random.nextLong(200 * DAY);
-      error -= error < 0 ? trueMillis + downtime - began : 0;
+      error -= error < 0 ? trueMillis + downtime - began + HOUR : 0;
       if (downtime > 0) {
         restartAfter(downtime, error);
       } else {
@@ -317,9 +318,77 @@ class TimekeeperTest {
   }
 
   @Test
+  void processes_of_different_ages_agree_when_the_upgrade_is_finished() {
+    var first = found(3, 2);
+    run(HOUR);
+    first.start();
+    round();
+    first.index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL));
+    // Two processes find no time in the index, and the youngest writes its time first.
+    machines
+        .subList(0, 2)
+        .forEach(one -> assertThatCode(one.keeper::freshState).doesNotThrowAnyException());
+    machines.forEach(one -> assertThat(one.store()).isEqualTo(trueMillis));
+    run(ROUND);
+    machines.forEach(one -> assertThat(one.clock.time().steadyMillis()).isEqualTo(trueMillis));
+  }
+
+  @Test
+  void the_first_upgraded_machine_follows_the_correction_of_its_clock() {
+    var first = found(3, 2);
+    machines.forEach(one -> one.isOff = true);
+    first.wallError = 3 * MINUTE;
+    first.start();
+    round();
+    setAllClocks(0);
+    assertThat(first.clock.millis()).isEqualTo(trueMillis);
+  }
+
+  @Test
+  void the_time_returns_by_itself_to_a_clock_that_was_some_minutes_ahead_for_long() {
+    var first = found(1, 3);
+    setAllClocks(5 * MINUTE);
+    run(HOUR);
+    setAllClocks(0);
+    run(HOUR);
+    assertThat(first.store()).isEqualTo(trueMillis);
+    assertThat(first.clock.time().gap()).isZero();
+    assertThat(first.clock.time().estimates()).isEmpty();
+  }
+
+  @Test
+  void a_mistyped_correction_of_the_clock_does_not_keep_objects_for_years() {
+    var first = found(1, 3);
+    setAllClocks(-50 * YEAR);
+    var dated = Instant.ofEpochMilli(first.store());
+    setAllClocks(10 * YEAR);
+    run(MINUTE);
+    setAllClocks(0);
+    assertThat(first.clock.time().earliestFor(dated).toEpochMilli()).isEqualTo(trueMillis - MINUTE);
+  }
+
+  @Test
+  void many_starts_without_a_battery_do_not_spread_the_error_of_one_long_downtime()
+      throws IOException {
+    var first = found(1, 3);
+    var dates = new ArrayList<Instant>();
+    for (int start = 0; start < 20; start++) {
+      restartAfter(start == 0 ? 60 * DAY : MINUTE, -50 * YEAR);
+      setAllClocks(0);
+      confirm();
+      dates.add(Instant.ofEpochMilli(first.store()));
+      run(MINUTE);
+    }
+    assertThat(dates)
+        .allMatch(
+            date -> first.clock.time().earliestFor(date).toEpochMilli() >= trueMillis - MINUTE);
+  }
+
+  @Test
   void the_state_machine_lets_no_entry_make_the_time_jump() {
     var first = found(1, 3);
-    var wrong = StoreTime.at(trueMillis + YEAR);
+    var right = first.clock.time();
+    var wrong = right.advancedTo(right.runningMillis(), trueMillis + YEAR).confirmed();
     var claiming =
         new StoreClock() {
           @Override

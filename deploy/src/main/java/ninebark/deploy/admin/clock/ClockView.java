@@ -13,7 +13,11 @@ import ninebark.storagenode.units.Amounts;
  *
  * @param clock what the wall clocks of most machines show
  */
-record ClockView(Instant clock, Instant storeTime, List<WrongClock> wrongClocks) {
+record ClockView(
+    Instant clock, Instant storeTime, List<WrongClock> wrongClocks, List<EarlyDates> earlyDates) {
+  /** A period whose dates are too early, because the clock was behind after a downtime. */
+  record EarlyDates(Instant from, Instant until, long errorSeconds) {}
+
   /**
    * @param aheadSeconds negative if the clock is behind
    */
@@ -25,6 +29,15 @@ record ClockView(Instant clock, Instant storeTime, List<WrongClock> wrongClocks)
         seconds(state.time().steadyMillis()),
         state.wrongClocks().entrySet().stream()
             .map(one -> new WrongClock(one.getKey(), one.getValue().toSeconds()))
+            .toList(),
+        state.time().estimates().stream()
+            .filter(one -> one.errorMillis() > 0)
+            .map(
+                one ->
+                    new EarlyDates(
+                        seconds(one.fromMillis()),
+                        seconds(one.untilMillis()),
+                        one.errorMillis() / 1000))
             .toList());
   }
 
@@ -60,6 +73,12 @@ record ClockView(Instant clock, Instant storeTime, List<WrongClock> wrongClocks)
       text.append(
           "The clock of %s shows %s, and is ignored.%n"
               .formatted(wrong.machine, clock.plusSeconds(wrong.aheadSeconds)));
+    }
+    for (var early : earlyDates) {
+      text.append(
+          "Objects dated from %s to %s are kept %s longer, because the clock was behind.%n"
+              .formatted(
+                  early.from, early.until, Amounts.span(Duration.ofSeconds(early.errorSeconds))));
     }
     return text.toString();
   }
