@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
  * replaces the old one. A missing share is also repaired by a new set, so that the shares on drives
  * which were given away at different times do not fit together.
  *
- * <p>Invariant: a set is deleted only after a newer set is complete. Threads: one for each secret.
+ * <p>Invariant: a set is deleted only after all disks have a newer set. Threads: one for each
+ * secret.
  *
  * @param name the name of the secret file
  * @see <a href="https://doi.org/10.1145/359168.359176">Shamir, How to share a secret, 1979</a>
@@ -145,8 +146,8 @@ public record SharedSecret(String name) {
   public Verified store(String text, Holders holders, boolean renews) {
     var sets = sets(holders.usable);
     var found = verify(text, sets, holders);
-    boolean isDue =
-        !found.isCompleteOn(holders) || (renews && holders.usable.size() == holders.count);
+    boolean areAllUsable = holders.usable.size() == holders.count;
+    boolean isDue = !found.isCompleteOn(holders) || (renews && areAllUsable);
     if (isDue && !holders.usable.isEmpty() && holders.usable.size() >= threshold(holders.count)) {
       write(
           text,
@@ -156,7 +157,8 @@ public record SharedSecret(String name) {
       sets = sets(holders.usable);
       found = verify(text, sets, holders);
     }
-    if (found.isCompleteOn(holders) && (isDue || sets.size() > 1)) {
+    // An offline disk may return after another disk has failed, and its share must still fit then.
+    if (areAllUsable && found.isCompleteOn(holders) && (isDue || sets.size() > 1)) {
       long current = found.set;
       delete(holders.usable, set -> set != current);
     }

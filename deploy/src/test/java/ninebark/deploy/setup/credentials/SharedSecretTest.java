@@ -112,6 +112,19 @@ class SharedSecretTest {
     assertThat(secret.find(disks.subList(0, 4))).contains(TEXT);
   }
 
+  @Test
+  void the_shares_of_offline_disks_stay_useful_until_all_disks_have_new_shares()
+      throws IOException {
+    store(TEXT, disks);
+    assertThat(secret.store("other", new SharedSecret.Holders(disks.subList(0, 5), 8)).disks())
+        .hasSize(5);
+    assertThat(secret.find(disks.subList(1, 8))).contains("other");
+    assertThat(secret.find(disks.subList(2, 8))).contains(TEXT);
+
+    store("other", disks);
+    assertThat(share(0).getFileName()).isEqualTo(share(7).getFileName());
+  }
+
   /** Disks without an identity take no writes, as if the process had ended before their turn. */
   @Test
   void any_half_restores_a_text_wherever_a_new_set_is_interrupted() throws IOException {
