@@ -82,6 +82,17 @@ class NamedDrivesTest {
     }
   }
 
+  @Test
+  void a_failed_drive_that_had_the_data_folder_can_be_named_again_after_a_refusal()
+      throws Exception {
+    put("before");
+    Files.move(drives.getFirst(), folder.resolve("failed"));
+    assertThatThrownBy(() -> start(drives.subList(1, 4)).close())
+        .hasMessageContaining("name all its drives, also failed ones");
+    assertThat(keys()).containsExactly("before");
+    assertThat(drives.getFirst()).doesNotExist();
+  }
+
   private static S3Client client(Store store) {
     return StoreProcess.client(URI.create("http://" + HostPort.format(store.address())));
   }

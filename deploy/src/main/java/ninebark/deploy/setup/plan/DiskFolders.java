@@ -351,19 +351,29 @@ public final class DiskFolders {
             .collect(Collectors.toSet());
     var own = Drives.of(data.disks()).folder();
     FirstFolder.requireWhileRetiring(data, map);
-    refuse(
+    var unlisted =
         map.disks().stream()
             .filter(disk -> !found.contains(disk.disk()))
             .filter(disk -> !map.failed().contains(disk.disk()) && !disk.isRetiring())
-            .map(disk -> Map.entry(disk.disk().toString().substring(0, 8), disk.drive().folder()))
-            .filter(disk -> !disk.getValue().isEmpty() && !listed.contains(disk.getValue()))
-            .filter(disk -> !Path.of(disk.getValue()).startsWith(own))
+            .filter(disk -> !disk.drive().folder().isEmpty())
+            .filter(disk -> !listed.contains(disk.drive().folder()))
+            .filter(disk -> !Path.of(disk.drive().folder()).startsWith(own))
+            .toList();
+    // A restored data folder lacks their links, so the next start would expect new drives there.
+    for (var disk : unlisted) {
+      var folder = Path.of(disk.drive().folder());
+      if (!links(data).containsKey(folder)) {
+        createLink(data.disks().resolve(disk.az()), folder);
+      }
+    }
+    refuse(
+        unlisted.stream()
             .map(
                 disk ->
                     ("disks: %1$s is missing, which holds disk %2$s of this store; name all its"
                             + " drives, also failed ones. To give it up, start with it, then run"
                             + " 'ninebark disk drain %2$s --yes' and 'ninebark disk remove %2$s'")
-                        .formatted(disk.getValue(), disk.getKey()))
+                        .formatted(disk.drive().folder(), disk.disk().toString().substring(0, 8)))
             .toList());
   }
 
@@ -430,14 +440,19 @@ public final class DiskFolders {
     return !links(data).isEmpty();
   }
 
-  /** Deletes the links to folders that are not listed, unless they lead to a needed disk. */
-  static void unlink(DataFolder data, NinebarkConfig config, Predicate<DiskIdentity> isNeeded)
+  /**
+   * Deletes the links to folders that are not listed.
+   *
+   * @param isNeeded keeps a link, given the identity in its folder if that can be read
+   */
+  static void unlink(
+      DataFolder data, NinebarkConfig config, Predicate<Optional<DiskIdentity>> isNeeded)
       throws IOException {
     var unlisted = links(data);
     config.disks().forEach(folder -> unlisted.remove(absolute(folder)));
     var identities = identities(List.copyOf(unlisted.keySet()));
     for (var link : unlisted.entrySet()) {
-      if (Optional.ofNullable(identities.get(link.getKey())).filter(isNeeded).isEmpty()) {
+      if (!isNeeded.test(Optional.ofNullable(identities.get(link.getKey())))) {
         Files.delete(link.getValue());
         Folders.sync(link.getValue().getParent());
       }
@@ -459,29 +474,25 @@ public final class DiskFolders {
     // The missing links of a lost data folder are no new disks.
     boolean isRestored = links(data).isEmpty() && !identities.isEmpty();
     var listed = identities.values().stream().map(DiskIdentity::disk).toList();
-    // Only the cluster map shows whether an unlisted disk of this store was removed or forgotten.
+    // Only the cluster map shows whether an unlisted or offline disk was removed or forgotten.
     unlink(
         data,
         config,
-        found -> found.cluster().equals(data.cluster()) && !listed.contains(found.disk()));
+        found ->
+            found.stream()
+                .allMatch(
+                    one -> one.cluster().equals(data.cluster()) && !listed.contains(one.disk())));
     var linked = links(data);
     var counts = new HashMap<String, Integer>();
-    boolean hasOwnFolders = false;
     for (var part : layout) {
       Files.createDirectories(root.resolve(part.az()));
       counts.put(part.az(), 0);
     }
     // With fewer disks than before, the layout may lack an AZ.
-    try (var entries = Files.walk(root, 2)) {
-      for (var entry : entries.filter(one -> root.equals(one.getParent().getParent())).toList()) {
-        if (Files.isSymbolicLink(entry)) {
-          counts.computeIfPresent(
-              entry.getParent().getFileName().toString(), (_, count) -> count + 1);
-        } else if (!PlatformFiles.contains(entry) && !PlatformFiles.contains(entry.getParent())) {
-          hasOwnFolders = true;
-        }
-      }
-    }
+    config.disks().stream()
+        .flatMap(folder -> Stream.ofNullable(linked.get(absolute(folder))))
+        .map(link -> link.getParent().getFileName().toString())
+        .forEach(az -> counts.computeIfPresent(az, (_, count) -> count + 1));
 
     var fresh = new ArrayList<Path>();
     var problems = new ArrayList<String>();
@@ -505,7 +516,7 @@ public final class DiskFolders {
       }
     }
     refuse(problems);
-    if (hasOwnFolders && linked.isEmpty() && identities.isEmpty()) {
+    if (linked.isEmpty() && identities.isEmpty() && hasOwnFolders(root)) {
       FirstFolder.checkDrives(root, config, layout);
     }
     if (!isRestored) {
@@ -535,14 +546,26 @@ public final class DiskFolders {
                                 .thenComparing(Map.Entry.comparingByKey()))
                         .orElseThrow()
                         .getKey());
-    Files.createDirectories(root.resolve(az));
+    createLink(root.resolve(az), folder);
+    counts.merge(az, 1, Integer::sum);
+  }
+
+  private static boolean hasOwnFolders(Path root) throws IOException {
+    try (var entries = Files.walk(root, 2)) {
+      return entries
+          .filter(one -> root.equals(one.getParent().getParent()) && !Files.isSymbolicLink(one))
+          .anyMatch(
+              one -> !PlatformFiles.contains(one) && !PlatformFiles.contains(one.getParent()));
+    }
+  }
+
+  private static void createLink(Path az, Path folder) throws IOException {
+    Files.createDirectories(az);
     int number = 0;
-    while (Files.exists(
-        root.resolve(az).resolve("disk-" + number), java.nio.file.LinkOption.NOFOLLOW_LINKS)) {
+    while (Files.exists(az.resolve("disk-" + number), java.nio.file.LinkOption.NOFOLLOW_LINKS)) {
       number++;
     }
-    Files.createSymbolicLink(root.resolve(az).resolve("disk-" + number), folder);
-    counts.merge(az, 1, Integer::sum);
-    Folders.sync(root.resolve(az));
+    Files.createSymbolicLink(az.resolve("disk-" + number), folder);
+    Folders.sync(az);
   }
 }

@@ -11,6 +11,7 @@ import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.shard.DiskIdentity;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +57,10 @@ public record ListedDisks(DataFolder data, NinebarkConfig config, List<LocalDisk
               data.root(), data.cluster(), known, layout, config.disk(), UUID::randomUUID);
     }
     var knownIds = known.stream().map(DiskLocation::disk).toList();
-    DiskFolders.unlink(data, config, found -> knownIds.contains(found.disk()));
+    DiskFolders.unlink(
+        data,
+        config,
+        found -> found.map(DiskIdentity::disk).filter(knownIds::contains).isPresent());
     var present =
         LocalDisks.findDisks(data.root(), data.cluster()).stream().map(DiskLocation::disk).toList();
     var missing =

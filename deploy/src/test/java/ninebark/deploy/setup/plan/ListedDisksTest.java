@@ -1,6 +1,7 @@
 package ninebark.deploy.setup.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,6 +117,15 @@ class ListedDisksTest {
     unmount(listed.getFirst());
     assertThat(start()).isEmpty();
     known.replaceAll(disk -> disk.withDrive(Drive.UNKNOWN));
+    assertThat(start()).isEmpty();
+  }
+
+  @Test
+  void a_refused_start_does_not_forget_the_folder_of_an_offline_disk() throws Exception {
+    var offline = listed.set(0, folder.resolve("misspelled"));
+    Folders.delete(offline);
+    assertThatThrownBy(this::start).hasMessageContaining("misspelled: found no folder");
+    listed.set(0, offline);
     assertThat(start()).isEmpty();
   }
 
