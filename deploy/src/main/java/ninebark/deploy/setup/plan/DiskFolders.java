@@ -422,7 +422,7 @@ public final class DiskFolders {
     if (Files.isDirectory(data.disks())) {
       var order =
           Comparator.comparing(Path::getParent)
-              .thenComparing(link -> link.toString().length())
+              .thenComparingInt(link -> link.toString().length())
               .thenComparing(Path::toString);
       try (var entries = Files.walk(data.disks(), 2)) {
         for (var link : entries.filter(Files::isSymbolicLink).sorted(order).toList()) {
