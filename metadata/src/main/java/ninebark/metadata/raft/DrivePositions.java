@@ -1,6 +1,7 @@
 package ninebark.metadata.raft;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -9,11 +10,21 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.metadata.folder.ChecksummedText;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.Verification;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +36,11 @@ import org.slf4j.LoggerFactory;
  * <p>Each round writes to one drive, in turn, and only after clients have changed something. The
  * files name the index folder by a random id, because a recovered index has lower positions.
  *
+ * <p>The drives may also have been reverted with the index, and then lack shards. So after each
+ * revert, the cluster map counts them as unverified.
+ *
  * <pre>
+ * reverted          in the index folder. Empty: the cluster map does not know of a revert yet
  * drive-positions   in the index folder and in the folder of each disk. Text:
  *                   "ninebark-drive-positions 1", "folder UUID", "round N", on the disks a line
  *                   "GROUP INDEX" for each partition, crc32c. The highest round counts
@@ -36,11 +51,13 @@ import org.slf4j.LoggerFactory;
 public final class DrivePositions {
   private static final Logger LOG = LoggerFactory.getLogger(DrivePositions.class);
   private static final String FILE = "drive-positions";
+  private static final String REVERTED = "reverted";
   private static final int VERSION = 1;
   private static final Pattern LINES =
       Pattern.compile("(?s)ninebark-drive-positions 1\nfolder (\\S+)\nround (\\d{1,18})\n(.*)");
 
   private final Supplier<List<Path>> disks;
+  private final Predicate<DiskId> isOwn;
   private final Map<UUID, Long> indexes = new ConcurrentHashMap<>();
   private final Map<Path, Thread> writers = new HashMap<>();
   private final AtomicBoolean isChanged = new AtomicBoolean();
@@ -49,19 +66,22 @@ public final class DrivePositions {
 
   /**
    * @param disks returns the folders of the disks that work
+   * @param isOwn true for all disks of this machine
    */
-  DrivePositions(Supplier<List<Path>> disks) {
+  DrivePositions(Supplier<List<Path>> disks, Predicate<DiskId> isOwn) {
     this.disks = disks;
+    this.isOwn = isOwn;
   }
 
   /** Returns the positions of a process without disks. */
   public static DrivePositions none() {
-    return new DrivePositions(List::of);
+    return new DrivePositions(List::of, _ -> false);
   }
 
   public static DrivePositions on(LocalDisks local) {
     return new DrivePositions(
-        () -> local.sound().stream().map(disk -> Path.of(disk.drive().folder())).toList());
+        () -> local.sound().stream().map(disk -> Path.of(disk.drive().folder())).toList(),
+        local::contains);
   }
 
   /** Reads the positions of the replicas in an index folder, before they start. */
@@ -119,6 +139,31 @@ public final class DrivePositions {
   void forget(UUID group) {
     indexes.remove(group);
     isChanged.set(true);
+  }
+
+  /** Records a revert for {@link #reportRevert}, because the index may have no leader yet. */
+  synchronized void noteRevert(Path home) throws IOException {
+    Folders.write(home.resolve(REVERTED), "");
+  }
+
+  /** Marks the disks of this machine as unverified, if a revert was noted. */
+  void reportRevert(Path home, Index root) throws IOException {
+    if (!Files.exists(home.resolve(REVERTED))) {
+      return;
+    }
+    var map = root.query(new Query.ReadClusterMap());
+    if (map.isPresent()
+        && new CurrentClusterMap(root, map.get()).change(this::withUnverifiedDisks)
+            instanceof Relocation.Result.Refused(var reason)) {
+      throw new IOException("cannot mark the disks of this reverted machine: " + reason);
+    }
+    Files.delete(home.resolve(REVERTED));
+  }
+
+  private Relocation.Result withUnverifiedDisks(ClusterMap map) {
+    var own = map.disks().stream().map(DiskLocation::disk).filter(isOwn).toList();
+    return new Relocation.Result.Planned(
+        map.withGroups(Verification.unverified(map.groups(), own)));
   }
 
   /** Starts to write the positions to the next drive, if they have changed. */

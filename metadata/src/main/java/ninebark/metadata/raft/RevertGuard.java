@@ -353,6 +353,7 @@ final class RevertGuard implements AutoCloseable {
   private synchronized void markReverted(long index, String witness) throws IOException {
     // A replica that resyncs or joins is expected to lack entries, and has its own rules for votes.
     if (index > missedIndex && hardState.mayVote() && !ReplicaResync.precedesJoin(folder, index)) {
+      options.drives().noteRevert(kept.home());
       missedIndex = index;
       LOG.warn(
           "index replica in {}: {} knows that it had entry {}, which it lacks now. So this machine"

@@ -347,6 +347,9 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       state = State.HEALTHY;
       LOG.info("index replica in {}: resynced", opening.path);
     }
+    if (!replica.isReverted()) {
+      opening.options.drives().reportRevert(opening.path, replica);
+    }
     return POLL_INTERVAL;
   }
 

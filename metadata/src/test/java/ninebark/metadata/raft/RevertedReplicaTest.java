@@ -14,11 +14,14 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import ninebark.erasure.Scheme;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
+import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -26,6 +29,11 @@ import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.VersionState;
 import ninebark.metadata.recovery.LostWrites;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -91,6 +99,10 @@ class RevertedReplicaTest {
     return folder.resolve(id + "-drive");
   }
 
+  private static DiskId disk(String id) {
+    return new DiskId(new UUID(0, id.hashCode()));
+  }
+
   private void start(String... ids) throws IOException {
     for (var id : ids) {
       var drives = List.of(Files.createDirectories(drive(id)));
@@ -104,7 +116,7 @@ class RevertedReplicaTest {
               InstantSource.system(),
               new SimpleMeterRegistry(),
               group.panics::add,
-              new DrivePositions(() -> drives)));
+              new DrivePositions(() -> drives, disk(id)::equals)));
     }
   }
 
@@ -224,7 +236,15 @@ class RevertedReplicaTest {
   }
 
   @Test
-  void a_follower_that_is_reverted_beside_a_running_majority_catches_up() throws Exception {
+  void a_reverted_follower_catches_up_and_its_disks_become_unverified() throws Exception {
+    var ids = List.of("r1", "r2", "r3");
+    var disks = ids.stream().map(id -> new DiskLocation(disk(id), id, id, id, 1)).toList();
+    var shards =
+        new PlacementGroup(
+            new GroupId(0), Scheme.rs(2, 1), disks.stream().map(DiskLocation::disk).toList());
+    var map =
+        new CurrentClusterMap(client, new ClusterMap(group.group.id(), 1, disks, List.of(shards)));
+    CurrentClusterMap.publish(client, Optional.empty(), map.get());
     var follower = running.get("r1").isLeader() ? "r2" : "r1";
     snapshot(follower);
     for (int i = 0; i < 4; i++) {
@@ -235,6 +255,11 @@ class RevertedReplicaTest {
     revert(follower);
     Folders.delete(drive(follower));
     start(follower);
+    Waiting.awaitAsserted(
+        TIMEOUT,
+        () ->
+            assertThat(map.refresh().groups().getFirst().missing().unverified())
+                .containsOnlyKeys(ids.indexOf(follower)));
     awaitEqual();
     assertNoAlarm();
   }

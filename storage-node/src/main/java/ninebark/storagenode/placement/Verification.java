@@ -30,7 +30,8 @@ public final class Verification {
   private Verification() {}
 
   /** Returns the groups with all positions of these disks marked unverified. */
-  static List<PlacementGroup> unverified(List<PlacementGroup> groups, Collection<DiskId> disks) {
+  public static List<PlacementGroup> unverified(
+      List<PlacementGroup> groups, Collection<DiskId> disks) {
     var chosen = new HashSet<>(disks);
     return groups.stream()
         .map(

@@ -761,6 +761,11 @@ public final class LocalDisks implements Disks {
         .toList();
   }
 
+  /** Returns true for each disk of this process, even if it is offline. */
+  public boolean contains(DiskId id) {
+    return disks.containsKey(id);
+  }
+
   /** Returns the expected disks that are offline. */
   public List<DiskLocation> offline() {
     return disks.values().stream()
