@@ -375,14 +375,30 @@ final class RevertGuard implements AutoCloseable {
       catchUp();
     }
     if (hasRefused.getAndSet(false) && !hasDiverged) {
-      hasDiverged = LogComparison.isLost(file.commit(), members, folder.replica());
-      if (!hasDiverged) {
-        // A new term ends the leadership of a clone.
-        members.restartElection();
-        hasRefused.set(false);
-      }
+      resolveRefusal();
     }
     return INTERVAL;
+  }
+
+  private void resolveRefusal() throws IOException {
+    if (replica.getInfo().isLeader() && replica.getRaftConf().getCurrentPeers().size() == 1) {
+      // It is its own majority, so it would serve a second index, and depose each real leader.
+      options
+          .panic()
+          .accept(
+              new IOException(
+                  "index replica in "
+                      + folder.path()
+                      + ": was reverted to a time when it was the only replica, but others lead the index now."
+                      + " Keep this machine stopped, and replace it"));
+      return;
+    }
+    hasDiverged = LogComparison.isLost(file.commit(), members, folder.replica());
+    if (!hasDiverged) {
+      // A new term ends the leadership of a clone.
+      members.restartElection();
+      hasRefused.set(false);
+    }
   }
 
   private void saveProgress() throws IOException {
