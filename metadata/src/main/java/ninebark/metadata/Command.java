@@ -249,9 +249,12 @@ public sealed interface Command<R extends Reply> {
   /** Records the feature level that all replicas support. It never falls. */
   record RaiseFeatureLevel(long level) implements Root<Reply.Done> {}
 
-  /** Does nothing, but its log entry carries the store's time into an idle index. */
+  /**
+   * Gives the index its first time. If it has a time already, the command does nothing, but its log
+   * entry advances that time like any other.
+   */
   @Since(StoreTime.LEVEL)
-  record RecordTime() implements Root<Reply.Done> {}
+  record RecordTime(StoreTime first) implements Root<Reply.Done> {}
 
   /**
    * Sets the store's time to that of the wall clocks, if they still show about the date that an

@@ -649,7 +649,7 @@ public sealed interface Query<R> {
   /** Returns the clock that dates everything stored. */
   record ReadClock() implements OfRoot<ClusterClock> {}
 
-  /** Returns the store's time at the newest log entry; empty if no entry has carried one. */
+  /** Returns the store's time at the newest log entry; empty if the index has none yet. */
   @Since(StoreTime.LEVEL)
   record ReadStoreTime() implements OfRoot<Optional<StoreTime>> {}
 

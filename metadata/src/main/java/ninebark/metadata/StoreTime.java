@@ -50,6 +50,9 @@ public record StoreTime(
    */
   private static final long MAX_SLOWED_MILLIS = Duration.ofMinutes(15).toMillis();
 
+  /** Other processes go on estimating until they have learned that the clocks are corrected. */
+  private static final long ESTIMATE_MARGIN_MILLIS = Duration.ofHours(1).toMillis();
+
   private static final int MAX_ESTIMATES = 8;
 
   /**
@@ -129,7 +132,7 @@ public record StoreTime(
 
   /** Returns true if the wall clocks show a time that the store has already passed. */
   public boolean areClocksBehind() {
-    return steadyMillis - wallMillis > TOLERANCE_MILLIS;
+    return !estimates.isEmpty() && estimates.getLast().errorMillis == 0;
   }
 
   /** Returns what the wall clocks show at a running time, unless they are set meanwhile. */
@@ -179,15 +182,6 @@ public record StoreTime(
         estimatesAfterCorrection(dateMillis, wallMillis));
   }
 
-  /**
-   * Returns this time with a running time that other processes can continue. Until the index keeps
-   * the time, each process counts from its own start.
-   */
-  public StoreTime withCommonOrigin() {
-    return new StoreTime(
-        steadyMillis - gainedMillis, wallMillis, steadyMillis, gainedMillis, dateMillis, estimates);
-  }
-
   /** Begins or extends the newest estimate, which stays open while the clocks are behind. */
   private List<Estimate> estimatedUntil(long date) {
     var all = new ArrayList<>(estimates);
@@ -203,7 +197,11 @@ public record StoreTime(
     }
     var all = new ArrayList<>(estimates);
     if (areClocksBehind()) {
-      all.add(new Estimate(all.removeLast().fromMillis, estimatedDate, date - estimatedDate));
+      all.add(
+          new Estimate(
+              all.removeLast().fromMillis,
+              estimatedDate + ESTIMATE_MARGIN_MILLIS,
+              date - estimatedDate));
     }
     all.replaceAll(each -> each.limitedTo(date));
     all.removeIf(each -> each.errorMillis <= PRECISION_MILLIS);

@@ -95,7 +95,7 @@ final class RootState {
         rows.put(Family.SYSTEM, RowKeys.LEVEL, NumbersRow.encode(RowKeys.LEVEL, now));
         yield new Reply.Done();
       }
-      case Command.RecordTime() -> new Reply.Done();
+      case Command.RecordTime(var first) -> done(() -> TimeRow.begin(rows, first));
       case Command.ConfirmDate(var shown) -> TimeRow.confirm(rows, shown);
       case Command.AcquireLease(var holder, long millis) -> takeLease(holder, millis);
       case Command.ChangeIdentities change -> IdentityRows.change(rows, change);

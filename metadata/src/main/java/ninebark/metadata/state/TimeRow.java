@@ -21,10 +21,16 @@ final class TimeRow {
 
   private TimeRow() {}
 
-  /** Returns the time; empty before the first entry that carries one. */
+  /** Returns the time; empty before it has begun. */
   static Optional<StoreTime> read(Rows rows) {
     return rows.get(Family.SYSTEM, RowKeys.TIME)
         .map(row -> RecordRow.TIME.decode(RowKeys.TIME, row));
+  }
+
+  static void begin(Draft rows, StoreTime first) {
+    if (read(rows).isEmpty()) {
+      write(rows, first);
+    }
   }
 
   /** Applies the time of an entry, and returns the new time; empty if the entry's is outdated. */

@@ -16,6 +16,11 @@ import ninebark.metadata.StoreTime;
  * stamps the log entries of the process. Until it is set, it lets nothing be destroyed, and its
  * stamps move no date.
  *
+ * <p>Invariant: a running time is compared only with others that continue the count of the index.
+ * So a process stamps its entries with the time only after it has read that time from the index,
+ * and it drops its own count at that moment. Otherwise, the difference between two counts would
+ * look like time that has passed.
+ *
  * <p>Threads: one sets it at a time; any may read.
  */
 public final class ProcessClock implements StoreClock {
@@ -28,7 +33,7 @@ public final class ProcessClock implements StoreClock {
   /**
    * @param time as it was at {@code tickMillis} of the monotonic clock
    * @param isAlone true if no other machine has a say in the wall time
-   * @param isRecorded true if the feature level lets log entries carry the time
+   * @param isRecorded true if the time was read from the index
    * @param jumpedMillis the running time at which the date has last jumped, or the process began
    */
   private record Basis(
@@ -80,7 +85,7 @@ public final class ProcessClock implements StoreClock {
    */
   void set(StoreTime known, OptionalLong wallMillis, boolean isAlone, boolean isRecorded) {
     long tick = tickMillis();
-    // The running time gets another origin when the index begins to keep it.
+
     var before = basis.filter(old -> old.isRecorded == isRecorded);
     long running =
         Math.max(known.runningMillis(), before.map(old -> runningMillis(old, tick)).orElse(0L));

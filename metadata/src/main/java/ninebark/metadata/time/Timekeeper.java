@@ -98,7 +98,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     try {
       synchronize();
       if (isRecordDue()) {
-        index.submit(new Command.RecordTime());
+        record();
       }
       if (!isOwnClockRight()) {
         peers.orElseThrow().handOver(rightClocks);
@@ -135,32 +135,39 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
     lock.lock();
     try {
       clock.keepRunning();
-      boolean isRecorded =
-          isRecorded() || index.query(new Query.ReadFeatureLevel()) >= StoreTime.LEVEL;
-      recorded = isRecorded ? index.query(new Query.ReadStoreTime()) : Optional.empty();
-      var known = recorded.isPresent() ? recorded : ownTime();
-      var wall =
-          peers.isEmpty()
-              ? OptionalLong.of(clock.machine().millis())
-              : compare(peers.get(), known.map(StoreTime::dateMillis).orElse(0L));
-      hasHeardMajority |= wall.isPresent();
-      if (!hasHeardMajority) {
-        if (isRecorded || known.isEmpty()) {
-          throw new IOException("too few machines of the index have reported their time");
-        }
-        // The other machines may still run release 0.2.0, which does not answer.
-        wall = OptionalLong.of(clock.machine().millis());
+      boolean canRecord =
+          recorded.isPresent() || index.query(new Query.ReadFeatureLevel()) >= StoreTime.LEVEL;
+      setClock(canRecord);
+      if (canRecord && recorded.isEmpty()) {
+        record();
+        setClock(true);
       }
-      var from = known.isPresent() ? known.get() : StoreTime.at(wall.orElseThrow());
-      boolean isFirstRecord = isRecorded && !isRecorded() && recorded.isEmpty();
-      clock.set(isFirstRecord ? from.withCommonOrigin() : from, wall, peers.isEmpty(), isRecorded);
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean isRecorded() {
-    return clock.stamp().time().isPresent();
+  private void setClock(boolean canRecord) throws IOException {
+    recorded = canRecord ? index.query(new Query.ReadStoreTime()) : Optional.empty();
+    var known = recorded.isPresent() ? recorded : ownTime();
+    var wall =
+        peers.isEmpty()
+            ? OptionalLong.of(clock.machine().millis())
+            : compare(peers.get(), known.map(StoreTime::dateMillis).orElse(0L));
+    hasHeardMajority |= wall.isPresent();
+    if (!hasHeardMajority) {
+      if (canRecord || known.isEmpty()) {
+        throw new IOException("too few machines of the index have reported their time");
+      }
+      // The other machines may still run release 0.2.0, which does not answer.
+      wall = OptionalLong.of(clock.machine().millis());
+    }
+    var from = known.isPresent() ? known.get() : StoreTime.at(wall.orElseThrow());
+    clock.set(from, wall, peers.isEmpty(), recorded.isPresent());
+  }
+
+  private void record() throws IOException {
+    index.submit(new Command.RecordTime(clock.time()));
   }
 
   /** Returns the time for an index that has none yet; empty if the store is new. */
@@ -197,7 +204,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
   private boolean isRecordDue() {
     var last = recorded;
     if (last.isEmpty()) {
-      return isRecorded();
+      return false;
     }
     var now = clock.time();
     long jump = now.wallMillis() - last.get().expectedWall(now.runningMillis());
@@ -254,7 +261,7 @@ public final class Timekeeper implements Worker.Owner, AutoCloseable {
       long unrecorded =
           recorded.map(last -> clock.time().runningMillis() - last.runningMillis()).orElse(0L);
       if (peers.isEmpty() && unrecorded > StoreTime.PRECISION_MILLIS) {
-        index.submit(new Command.RecordTime());
+        record();
       }
     } catch (IOException failed) {
       LOG.debug("the store's time was not recorded, so it catches up after the next start", failed);

@@ -1,15 +1,16 @@
 package ninebark.metadata.time;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.SplittableRandom;
 import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Command;
@@ -41,6 +42,7 @@ class TimekeeperTest {
     long wallError;
     long monotonicError;
     boolean isOff;
+    Runnable duringNextReading = () -> {};
     ProcessClock clock;
     MemoryIndex index;
     Timekeeper keeper;
@@ -78,6 +80,8 @@ class TimekeeperTest {
 
     @Override
     public ClockReadings read() {
+      duringNextReading.run();
+      duringNextReading = () -> {};
       var readings = new HashMap<String, Long>();
       running().forEach(one -> readings.put(one.self(), trueMillis + one.wallError));
       return new ClockReadings(readings, machines.size());
@@ -317,20 +321,36 @@ class TimekeeperTest {
         .isEqualTo(trueMillis);
   }
 
+  /** Processes of different ages and times find no time in the index, in each order and at once. */
   @Test
-  void processes_of_different_ages_agree_when_the_upgrade_is_finished() {
+  void the_end_of_an_upgrade_adds_nothing_to_the_time_that_is_recorded_first() {
+    for (int seed = 0; seed < 30; seed++) {
+      new TimekeeperTest().finishUpgrade(new Random(seed));
+    }
+  }
+
+  private void finishUpgrade(Random random) {
     var first = found(3, 2);
-    run(HOUR);
-    first.start();
+    restartAfter(random.nextInt(2) * 30 * DAY, random.nextInt(2) * YEAR);
+    for (var machine : machines) {
+      run(random.nextInt(20) * MINUTE);
+      machine.start();
+    }
     round();
+    var before = machines.stream().map(one -> one.clock.time().steadyMillis()).toList();
     first.index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL));
-    // Two processes find no time in the index, and the youngest writes its time first.
-    machines
-        .subList(0, 2)
-        .forEach(one -> assertThatCode(one.keeper::freshState).doesNotThrowAnyException());
-    machines.forEach(one -> assertThat(one.store()).isEqualTo(trueMillis));
-    run(ROUND);
-    machines.forEach(one -> assertThat(one.clock.time().steadyMillis()).isEqualTo(trueMillis));
+    var order = new ArrayList<>(machines);
+    Collections.shuffle(order, random);
+    order.getFirst().duringNextReading =
+        () -> {
+          var _ = order.getLast().keeper.runOnce();
+        };
+    for (var machine : order) {
+      var _ = machine.keeper.runOnce();
+      var _ = machine.store();
+    }
+    long recorded = before.get(machines.indexOf(order.getLast()));
+    assertThat(machines).allMatch(one -> one.clock.time().steadyMillis() == recorded);
   }
 
   @Test
@@ -401,8 +421,8 @@ class TimekeeperTest {
             return new Stamp(wrong.dateMillis(), Optional.of(wrong));
           }
         };
-    new MemoryIndex(claiming, rows).submit(new Command.RecordTime());
-    new MemoryIndex(wrong::date, rows).submit(new Command.RecordTime());
+    new MemoryIndex(claiming, rows).submit(new Command.RecordTime(wrong));
+    new MemoryIndex(wrong::date, rows).submit(new Command.RecordTime(wrong));
     assertThat(first.index.query(new Query.ReadStoreTime()).orElseThrow().steadyMillis())
         .isEqualTo(trueMillis);
   }
