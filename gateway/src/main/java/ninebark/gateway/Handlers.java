@@ -17,6 +17,7 @@ import ninebark.gateway.s3.condition.ConditionSource;
 import ninebark.gateway.s3.operation.Operation;
 import ninebark.gateway.s3.operation.Operations;
 import ninebark.gateway.s3.parameter.ImportHeaders;
+import ninebark.gateway.s3.parameter.LeadingSlashes;
 import ninebark.gateway.s3.past.PastIndex;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Change;
@@ -86,7 +87,8 @@ record Handlers(
     try (var _ = request.memory()) {
       boolean isCopy = request.headers().has(ReplicaHeader.NAME);
       // An operation on a bucket authorizes the sender for each key in its body.
-      if (isCopy && request.objectKey().isPresent()) {
+      if ((isCopy && request.objectKey().isPresent())
+          || new LeadingSlashes(backend).areKeptForMigration(request)) {
         authorizer.authorizeSender(request, ImportHeaders.ACTION);
       }
       // The bucket may get a feed while a copy arrives, which must not look like a local change.

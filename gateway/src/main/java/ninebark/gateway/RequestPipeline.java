@@ -246,7 +246,7 @@ final class RequestPipeline implements HttpService {
         verified.map(VerifiedSignature::presigned).orElse(false)
             ? PayloadDecoder.withHoisted(exchange.headers(), query)
             : exchange.headers();
-    var resolved = slashes.resolve(address, query, headers);
+    var resolved = slashes.resolve(operation, address, query, headers);
     accessRecord.key = resolved.key().orElse("");
     authorizeAndRun(
         new Received(

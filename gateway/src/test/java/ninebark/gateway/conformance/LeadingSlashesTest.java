@@ -95,6 +95,20 @@ class LeadingSlashesTest {
   }
 
   @Test
+  void only_a_real_migration_stores_a_key_that_hides_an_object() {
+    var migration = "x-amz-ninebark-migration: copying";
+    http.put("/copied", "", migration);
+    http.delete("/copied?publicAccessBlock");
+    var policy =
+        "{'Statement': [{'Effect': 'Allow', 'Principal': '*', 'Action': 's3:*', 'Resource': 'arn:aws:s3:::copied/*'}]}";
+    assertThat(http.put("/copied?policy", policy.replace('\'', '"')).status()).isEqualTo(204);
+    assertThat(SignedHttp.other(store).put("/copied//a", "x", migration).status()).isEqualTo(403);
+    SignedHttp.other(store).put("/copied/b", "x", migration);
+    http.put("/copied//c", "x", migration);
+    assertThat(keys("copied")).containsExactly("/c", "b");
+  }
+
+  @Test
   void a_slash_does_not_get_past_a_policy() {
     TestBuckets.make(http, "guarded");
     http.put("/guarded/secret", "x");
@@ -114,6 +128,8 @@ class LeadingSlashesTest {
                 other.get("/guarded//secret").status(),
                 other.put("/guarded//secret", "y").status(),
                 other.delete("/guarded//secret").status(),
+                other.put("/guarded//secret", "y", "x-minio-force-delete: true").status(),
+                other.put("/guarded//secret", "y", "x-amz-ninebark-replica: true").status(),
                 other.put("/guarded/copy", "", "x-amz-copy-source: guarded//secret").status(),
                 other.put("/guarded/copy", "", "x-amz-copy-source: guarded//original").status(),
                 postForm("guarded", "/secret")))

@@ -8,6 +8,8 @@ import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.request.Address;
 import ninebark.gateway.protocol.request.MigrationHeader;
 import ninebark.gateway.protocol.request.ReplicaHeader;
+import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.gateway.s3.S3Request;
 import ninebark.gateway.s3.backend.Backend;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
@@ -36,17 +38,30 @@ public record LeadingSlashes(Backend backend) {
   }
 
   /** Returns the address that a request means. Copies from other stores keep their exact keys. */
-  public Address resolve(Address sent, QueryParameters query, Headers headers) throws IOException {
+  public Address resolve(
+      S3Operation operation, Address sent, QueryParameters query, Headers headers)
+      throws IOException {
     if (!areDropped()
         || sent.key().isEmpty()
         || headers.has(ReplicaHeader.NAME)
         || headers.has(MigrationHeader.NAME)
-        || headers.first(FORCE_DELETE).filter("true"::equalsIgnoreCase).isPresent()) {
+        || (operation == S3Operation.DELETE_OBJECT
+            && headers.first(FORCE_DELETE).filter("true"::equalsIgnoreCase).isPresent())) {
       return sent;
     }
     var upload = query.first("uploadId").filter(UploadId::isLegal).map(UploadId::new);
     var key = resolve(sent.bucket().orElseThrow(), sent.key().get(), upload);
     return new Address(sent.bucket(), Optional.of(key), sent.moment(), sent.isOfControl());
+  }
+
+  /**
+   * Returns true if a request keeps its slashes because it claims to be a migration. Such a key
+   * hides the object without the slashes, so the sender needs the right to import versions.
+   */
+  public boolean areKeptForMigration(S3Request request) {
+    return areDropped()
+        && request.headers().has(MigrationHeader.NAME)
+        && request.objectKey().filter(key -> key.value().startsWith("/")).isPresent();
   }
 
   /** Returns the headers of a request with the source that its copy or rename means. */
