@@ -53,7 +53,7 @@ class SecretFilesTest {
     var yaml = "disks: " + drives;
     var key = data.resolve("root.key");
     var credentials = data.resolve("credentials");
-    try (var _ = TestStore.start(data, yaml, Map.of())) {
+    try (var store = TestStore.start(data, yaml, Map.of())) {
       var keyText = Optional.of(Files.readString(key));
       var credentialsText = Optional.of(Files.readString(credentials));
       for (var share : shares(drives.get(0))) {
@@ -75,6 +75,20 @@ class SecretFilesTest {
             assertThat(PrivateFile.readIfPossible(credentials)).isEqualTo(credentialsText);
           });
       assertThat(data).isDirectoryContaining("glob:**/root.key.damaged-*");
+
+      var right = credentialsText.get();
+      var edited = right.replace("secret-key=", "secret-key=new");
+      Folders.writePrivately(credentials, edited);
+      Waiting.await(
+          Owner.TIMEOUT,
+          () -> {
+            Pace.pause(Duration.ofMillis(500));
+            return store.pages().page("/status").body().contains("remove the line crc32c");
+          });
+      assertThat(credentials).hasContent(edited);
+      Folders.writePrivately(credentials, right.substring(0, right.indexOf("crc32c") - 5));
+      Waiting.await(
+          Owner.TIMEOUT, () -> PrivateFile.readIfPossible(credentials).equals(credentialsText));
     }
     Folders.delete(data);
     for (var drive : drives) {

@@ -221,8 +221,10 @@ final class SecretFiles {
   private Optional<SharedSecret.Verified> repairCredentials(
       SharedSecret.Holders holders, boolean renews) throws IOException {
     var file = data.folder.credentials();
-    var found = PrivateFile.readIfPossible(file).filter(_ -> hasValidCredentials(file));
+    var found = PrivateFile.readIfPossible(file).filter(this::mayBeIntended);
     if (found.isPresent()) {
+      // An invalid edit becomes a warning. To undo it silently would keep the old secret valid.
+      var _ = RootCredentials.find(Map.of(), file);
       credentialsText = found;
     } else if (hasDrives && credentialsText.isPresent()) {
       PrivateFile.repair(file, credentialsText.get());
@@ -230,12 +232,17 @@ final class SecretFiles {
     return credentialsText.map(text -> DiskFolders.CREDENTIALS.store(text, holders, renews));
   }
 
-  private static boolean hasValidCredentials(Path file) {
-    try {
-      return RootCredentials.find(Map.of(), file).isPresent();
-    } catch (IOException damaged) {
-      return false;
-    }
+  /**
+   * Returns false for a text that no operator has written: one without a secret, or a truncated
+   * one.
+   */
+  private boolean mayBeIntended(String text) {
+    boolean isTruncated =
+        !text.endsWith("\n")
+            && credentialsText
+                .filter(known -> known.startsWith(text) && !known.equals(text))
+                .isPresent();
+    return text.contains("secret-key") && !isTruncated;
   }
 
   private Optional<SharedSecret.Verified> repairMembership(
