@@ -60,7 +60,7 @@ record ClockView(
       text.append("The store's time agrees with the clock.\n");
     } else if (gap().isPositive()) {
       text.append(
-          "The clock is %s ahead, because the store was stopped or the clock has jumped.%nLocks end and data expires by the store's time, which needs %s to catch up.%n"
+          "The clock is %s ahead, because the store was stopped or the clock has jumped.%nLocks end and data expires by the store's time, which gains one second in ten, and so needs%n%s to catch up, unless you confirm the date.%n"
               .formatted(
                   Amounts.span(gap()),
                   Amounts.span(gap().multipliedBy(StoreTime.CATCH_UP_FACTOR))));

@@ -294,7 +294,7 @@ enum FindingText {
       "correct the clock of {c}; see 'ninebark clock status'"),
   CLOCKS_BEHIND(
       Level.WARNING,
-      "the clock is {30 d} behind the store's time, so locks and lifecycle rules wait for it",
+      "the clock is {30 d} behind the store's time, so no lock ends, nothing expires, and clients with the right time may be refused",
       "correct the clock, or run 'ninebark clock confirm' if it is right"),
   CLOCKS_FAR_AHEAD(
       Level.WARNING,

@@ -195,6 +195,7 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
    * @throws IOException if the file exists already, and is not this copy
    */
   public void backUp(Path copy) throws IOException {
+    requireOutsideDisks(copy);
     var text = text(read());
     if (Files.notExists(copy)) {
       Folders.writePrivately(copy, text);
@@ -208,6 +209,19 @@ public record RootKey(Map<String, String> environment, Path file, Optional<KeySe
     var owner = Files.getOwner(file);
     if (!Files.getOwner(note()).equals(owner)) {
       Files.setOwner(note(), owner);
+    }
+  }
+
+  private static void requireOutsideDisks(Path copy) throws IOException {
+    for (var folder = copy.toAbsolutePath().normalize().getParent();
+        folder != null;
+        folder = folder.getParent()) {
+      if (Files.isRegularFile(folder.resolve("identity"))
+          && Files.isDirectory(folder.resolve("containers"))) {
+        throw new IOException(
+            "%s: lies on the store's disk %s, so it would be lost or given away with that drive; choose a place outside the store"
+                .formatted(copy, folder));
+      }
     }
   }
 

@@ -159,6 +159,9 @@ public record SharedSecret(String name) {
     }
     // An offline disk may return after another disk has failed, and its share must still fit then.
     if (areAllUsable && found.isCompleteOn(holders) && (isDue || sets.size() > 1)) {
+      if (isDue && !renews && sets.size() > 1) {
+        LOG.info("{} disks have new shares of {}", holders.count, name);
+      }
       long current = found.set;
       delete(holders.usable, set -> set != current);
     }

@@ -79,6 +79,10 @@ class RootKeyTest {
   void a_copy_counts_until_the_key_changes() throws Exception {
     var keys = obtain();
     assertThat(rootKey.hasBackup()).isFalse();
+    var disk = Files.createDirectories(file.resolveSibling("d1/containers")).getParent();
+    Files.createFile(disk.resolve("identity"));
+    assertThatThrownBy(() -> rootKey.backUp(disk.resolve("copy")))
+        .hasMessageContaining("outside the store");
     var copy = file.resolveSibling("copy");
     rootKey.backUp(copy);
     assertThat(copy).hasSameTextualContentAs(file);
