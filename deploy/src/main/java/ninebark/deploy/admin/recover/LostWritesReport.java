@@ -101,6 +101,11 @@ public final class LostWritesReport {
                             "Saved %s in %s."
                                 .formatted(Amounts.count(savedCount, "object"), to.folder))
                     .orElse("Add --to DIR to save the objects.")));
+    if (problemCount > 0) {
+      out.accept(
+          "INCOMPLETE: see the %s above with NOT SAVED or NOT COMPARED before you resume."
+              .formatted(Amounts.count(problemCount, "line")));
+    }
     return problemCount == 0;
   }
 
