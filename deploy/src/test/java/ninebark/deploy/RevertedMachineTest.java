@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.cluster.FreePorts;
-import ninebark.metadata.raft.TestGroup;
+import ninebark.metadata.fixture.LiveFolder;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
@@ -44,7 +44,7 @@ class RevertedMachineTest {
       machines.join("c", machines.invite("b"));
       await(() -> machines.pages("c").page("/health/redundant").statusCode() == 200);
       machines.stop("c");
-      TestGroup.copy(folder.resolve("b/index"), folder.resolve("snapshot"));
+      LiveFolder.copy(folder.resolve("b/index"), folder.resolve("snapshot"));
       upload(machines, body);
       machines.stop("a");
       machines.stop("b");

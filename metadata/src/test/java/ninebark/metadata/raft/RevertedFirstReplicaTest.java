@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import ninebark.metadata.fixture.LiveFolder;
 import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ class RevertedFirstReplicaTest {
       var alone = new IndexGroup(group.group.id(), List.of(group.group.peer("r1")));
       var first = new ReplicaMembership.InitialMember(alone, "r1", TestGroup.PLAINTEXT);
       var bucket = GroupTest.bucket(group.open("r1", first));
-      TestGroup.copy(group.folderOf("r1"), folder.resolve("snapshot"));
+      LiveFolder.copy(group.folderOf("r1"), folder.resolve("snapshot"));
       try (var members = IndexMembers.connect(alone, TestGroup.PLAINTEXT)) {
         for (var id : List.of("r2", "r3")) {
           group.startJoining(id);

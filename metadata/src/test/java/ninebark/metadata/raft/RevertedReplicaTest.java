@@ -28,6 +28,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.VersionState;
+import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.recovery.LostWrites;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -128,7 +129,7 @@ class RevertedReplicaTest {
 
   /** Copies the files that kill -9 would leave. */
   private void snapshot(String id) throws IOException {
-    TestGroup.copy(group.folderOf(id), folder.resolve(id + "-snapshot"));
+    LiveFolder.copy(group.folderOf(id), folder.resolve(id + "-snapshot"));
   }
 
   private void revert(String id) throws IOException {

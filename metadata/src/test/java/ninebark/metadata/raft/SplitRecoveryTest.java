@@ -20,6 +20,7 @@ import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Partition;
 import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
+import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
@@ -208,7 +209,7 @@ class SplitRecoveryTest {
                     step -> {
                       if (step == last) {
                         try {
-                          TestGroup.copy(ending, left);
+                          LiveFolder.copy(ending, left);
                         } catch (IOException e) {
                           throw new AssertionError(e);
                         }

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -20,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import ninebark.metadata.fixture.LiveFolder;
 import ninebark.metadata.fixture.PortBlock;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
@@ -115,7 +115,7 @@ public final class TestGroup implements AutoCloseable {
           crashed.keySet(),
           path -> {
             crashed.get(path).disconnect();
-            copy(path, Path.of(path + ".crashed"));
+            LiveFolder.copy(path, Path.of(path + ".crashed"));
           });
     } finally {
       onCopied.run();
@@ -192,35 +192,6 @@ public final class TestGroup implements AutoCloseable {
             return null;
           }
         });
-  }
-
-  /** Copies the files of one moment, although RocksDB may flush and merge in the background. */
-  public static void copy(Path from, Path to) throws IOException {
-    while (true) {
-      try {
-        var before = sizes(from);
-        for (var file : before.keySet()) {
-          Files.copy(file, to.resolve(from.relativize(file).toString()));
-        }
-        if (sizes(from).equals(before)) {
-          return;
-        }
-      } catch (NoSuchFileException | UncheckedIOException changed) {
-        // Copied again below.
-      }
-      Folders.delete(to);
-    }
-  }
-
-  /** Returns all files with their sizes, folders before what they contain. */
-  private static Map<Path, Long> sizes(Path folder) throws IOException {
-    var sizes = new LinkedHashMap<Path, Long>();
-    try (var files = Files.walk(folder)) {
-      for (var file : files.toList()) {
-        sizes.put(file, Files.isDirectory(file) ? 0 : Files.size(file));
-      }
-    }
-    return sizes;
   }
 
   /** Returns the first value within a minute. */
