@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.AuthorityTrust;
 
 /**
@@ -45,7 +46,7 @@ final class ThumbprintTrust extends X509ExtendedTrustManager {
       }
       throw new CertificateException(
           "the provider sends no certificate with a registered thumbprint, so a private authority must be named in gateway.openid-routes: "
-              + untrusted.getMessage(),
+              + Failures.describe(untrusted),
           untrusted);
     }
   }
