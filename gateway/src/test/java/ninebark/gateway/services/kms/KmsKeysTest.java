@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.Consumer;
 import ninebark.gateway.TestStore;
@@ -148,7 +149,7 @@ class KmsKeysTest {
     var key = create();
     var root = rootOf(TestStore.ROOT);
     var secret = keys.forWriting(request(root), key.arn, EncryptionContext.EMPTY).secret();
-    var start = Instant.now();
+    var start = Instant.now().truncatedTo(ChronoUnit.MILLIS);
     change(key, each -> each.nextRotation = Optional.of(start.plus(Duration.ofDays(90))));
     keys.maintain(TestStore.ROOT, StoreTime.at(start.plus(Duration.ofDays(89)).toEpochMilli()));
     assertThat(stored(key)).hasValueSatisfying(each -> assertThat(each.versions).hasSize(1));
