@@ -222,7 +222,9 @@ final class Clients {
       }
       // The outcome of a long operation follows in the body.
       var error = response.element("Code").orElse("");
-      if (response.status() >= 500 || UNAVAILABLE.contains(error)) {
+      // The response to HEAD has no body that could name RequestTimeTooSkewed.
+      boolean isSkewed = !clocksAreRight && method.equals("HEAD") && response.status() == 403;
+      if (response.status() >= 500 || UNAVAILABLE.contains(error) || isSkewed) {
         throw new IOException(
             "%s %s: %d %s %s"
                 .formatted(

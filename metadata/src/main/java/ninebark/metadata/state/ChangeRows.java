@@ -485,7 +485,7 @@ final class ChangeRows {
                         ? known
                         : Math.max(known, Math.min(position, bounds.last()))));
     boolean isDeleted = batch.bucket(bucket).isEmpty();
-    var oldest = batch.now().minus(ChangeFeed.WATCHED_FOR);
+    var oldest = batch.time().earliest().minus(ChangeFeed.WATCHED_FOR);
     var watched = found.get().watched().filter(time -> !isDeleted && time.isAfter(oldest));
     long most = bounds.removed() + MAX_REMOVED;
     long last =
