@@ -286,8 +286,19 @@ public sealed interface Command<R extends Reply> {
     }
   }
 
-  /** Replaces the report of the same name. An empty text removes it. */
+  /** Replaces a report unconditionally. {@link Reports} sends it only below feature level 3. */
   record SaveReport(Report report) implements Root<Reply.Done> {}
+
+  /**
+   * Replaces several reports at once, unless a report that the sender has read has changed. {@link
+   * Reports} builds this command.
+   *
+   * @param expected for each prefix of names, the {@link Report#digest} of all reports with it
+   * @param changes an empty text deletes its report
+   */
+  @Since(Reports.LEVEL)
+  record ChangeReports(Map<String, String> expected, List<Report> changes)
+      implements Root<Reply.ChangeReports> {}
 
   /** Removes garbage rows whose extents have been erased. */
   record RemoveGarbage(List<GarbageId> ids) implements Root<Reply.Done> {}

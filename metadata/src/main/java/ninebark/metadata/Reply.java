@@ -127,6 +127,12 @@ public sealed interface Reply {
   @Since(StoreTime.LEVEL)
   record ConfirmDate(boolean isConfirmed) implements Reply {}
 
+  /**
+   * @param isApplied false if the reports were not as expected, so that nothing has changed
+   */
+  @Since(Reports.LEVEL)
+  record ChangeReports(boolean isApplied) implements Reply {}
+
   sealed interface CreateBucket extends Reply {
     record Created(Bucket bucket) implements CreateBucket {}
 

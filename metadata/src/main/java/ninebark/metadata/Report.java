@@ -1,11 +1,26 @@
 package ninebark.metadata;
 
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import ninebark.erasure.checksum.Sha256;
+
 /**
  * A text that one process leaves for all others, such as the state of work that only it does.
+ * {@link Reports} changes it.
  *
  * @param name begins with the kind of the report
  */
 public record Report(String name, String text) {
   /** Begins the names of reports that only save a worker from repeating some of its work. */
   public static final String PROGRESS = "progress/";
+
+  /** Returns the digest by which {@link Command.ChangeReports} recognizes unchanged reports. */
+  public static String digest(List<Report> reports) {
+    var all = new StringBuilder();
+    for (var report : reports) {
+      all.append(report.name.length()).append(':').append(report.name);
+      all.append(report.text.length()).append(':').append(report.text);
+    }
+    return Sha256.hex(all.toString().getBytes(StandardCharsets.UTF_8));
+  }
 }

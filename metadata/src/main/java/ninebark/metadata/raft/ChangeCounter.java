@@ -38,9 +38,14 @@ final class ChangeCounter {
         || command instanceof Command.ForgetCompletedUploads
         || command instanceof Command.ForgetTombstones
         || command instanceof Command.SaveLifecycleProgress
-        || (command instanceof Command.SaveReport(var report)
-            && report.name().startsWith(Report.PROGRESS))
+        || (command instanceof Command.SaveReport(var report) && isProgress(report))
+        || (command instanceof Command.ChangeReports(var _, var changes)
+            && changes.stream().allMatch(ChangeCounter::isProgress))
         || command instanceof Command.SaveReencoding
         || command instanceof Command.RemoveQueuedVersions;
+  }
+
+  private static boolean isProgress(Report report) {
+    return report.name().startsWith(Report.PROGRESS);
   }
 }

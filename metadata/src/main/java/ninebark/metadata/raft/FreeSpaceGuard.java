@@ -261,6 +261,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.SaveReencoding _,
           Command.RemoveQueuedVersions _,
           Command.SaveReport _,
+          Command.ChangeReports _,
           Command.RecordAccess _,
           Command.MoveStripes _,
           Command.ForgetCompletedUploads _,

@@ -17,6 +17,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Quota;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
+import ninebark.metadata.Report;
 import ninebark.metadata.SettingTimes;
 import ninebark.metadata.StoreTime;
 import ninebark.metadata.Versioning;
@@ -99,16 +100,8 @@ final class RootState {
       case Command.ConfirmDate(var shown) -> TimeRow.confirm(rows, shown);
       case Command.AcquireLease(var holder, long millis) -> takeLease(holder, millis);
       case Command.ChangeIdentities change -> IdentityRows.change(rows, change);
-      case Command.SaveReport(var report) ->
-          done(
-              () -> {
-                var key = RowKeys.report(report.name());
-                if (report.text().isEmpty()) {
-                  rows.delete(Family.SYSTEM, key);
-                } else {
-                  rows.put(Family.SYSTEM, key, RecordRow.REPORT.encode(key, report));
-                }
-              });
+      case Command.SaveReport(var report) -> done(() -> saveReport(report));
+      case Command.ChangeReports change -> changeReports(change);
       case Command.RemoveGarbage(var ids) ->
           done(() -> ids.forEach(id -> GarbageQueue.remove(batch, id)));
       case Command.SaveLifecycleProgress(var progress) -> done(() -> saveProgress(progress));
@@ -132,6 +125,26 @@ final class RootState {
       case Command.ForgetCompletedUploads(long beforeMillis, int limit) ->
           removeCompletedUploads(beforeMillis, limit);
     };
+  }
+
+  private Reply changeReports(Command.ChangeReports change) {
+    for (var expected : change.expected().entrySet()) {
+      var found = new QueryEvaluator(rows).evaluate(new Query.ListReports(expected.getKey()));
+      if (!Report.digest(found).equals(expected.getValue())) {
+        return new Reply.ChangeReports(false);
+      }
+    }
+    change.changes().forEach(this::saveReport);
+    return new Reply.ChangeReports(true);
+  }
+
+  private void saveReport(Report report) {
+    var key = RowKeys.report(report.name());
+    if (report.text().isEmpty()) {
+      rows.delete(Family.SYSTEM, key);
+    } else {
+      rows.put(Family.SYSTEM, key, RecordRow.REPORT.encode(key, report));
+    }
   }
 
   private Reply takePartition(UUID group, byte[] ended) {
