@@ -42,7 +42,7 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EarlierCodes.class);
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  private final StoreData data;
+  private final StoreCore core;
   private final BooleanSupplier mayWork;
   private final GroupEvacuation evacuation;
   private final BackgroundLoop loop;
@@ -64,13 +64,17 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
    */
   private record Measured(Set<GroupId> empty, long bytes) {}
 
-  EarlierCodes(StoreData data, StoreWorkers workers) {
-    this.data = data;
-    mayWork = data.hold.unlessHeld(RestoreHold.Scope.DISKS, workers.isBackgroundLeader);
+  EarlierCodes(StoreWorkers workers) {
+    core = workers.core;
+    mayWork = core.hold().unlessHeld(RestoreHold.Scope.DISKS, workers.isBackgroundLeader);
     evacuation =
         new GroupEvacuation(
-            data.index, workers.stripes, data.map, workers.transitions, StorageClasses.STANDARD);
-    data.map.get().groups().forEach(group -> knownSchemes.add(group.scheme()));
+            core.index(),
+            workers.stripes,
+            core.map(),
+            workers.transitions,
+            StorageClasses.STANDARD);
+    core.map().get().groups().forEach(group -> knownSchemes.add(group.scheme()));
     loop = new BackgroundLoop("leaving earlier codes", Cost.PER_PASS, INTERVAL, this::run);
   }
 
@@ -80,14 +84,14 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
 
   private List<PlacementGroup> unusedGroups() {
     // The map is read first, so that groups of codes that are just being chosen are not in it.
-    var map = data.map.get();
+    var map = core.map().get();
     var used = usedGroups(map);
     return map.activeGroups().stream().filter(group -> !used.contains(group.id())).toList();
   }
 
   private Set<GroupId> usedGroups(ClusterMap map) {
     var kinds = new HashSet<StripeKind>();
-    for (var one : data.classes.configured().values()) {
+    for (var one : core.classes().configured().values()) {
       if (one instanceof StorageClasses.StorageClass.Available(var upload, var longTerm, _)) {
         kinds.addAll(List.of(upload, longTerm));
       }
@@ -105,9 +109,9 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
    * removal of some groups may have been interrupted, and their code may now be chosen again.
    */
   void keepUsedGroupsOpen(boolean isLeader) throws IOException {
-    var used = isLeader ? usedGroups(data.map.get()) : Set.<GroupId>of();
+    var used = isLeader ? usedGroups(core.map().get()) : Set.<GroupId>of();
     if (isLeader && !used.equals(opened)) {
-      data.map.reopenGroups();
+      core.map().reopenGroups();
     }
     opened = used;
   }
@@ -140,9 +144,9 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
     var unused = ids(unusedGroups());
     var empty = new HashSet<GroupId>();
     long bytes = 0;
-    if (!unused.isEmpty() && Ledger.ifComplete(data.index).isPresent()) {
+    if (!unused.isEmpty() && Ledger.ifComplete(core.index()).isPresent()) {
       empty.addAll(unused);
-      for (var total : data.index.query(new Query.ReadLedgerTotals()).groups()) {
+      for (var total : core.index().query(new Query.ReadLedgerTotals()).groups()) {
         if (unused.contains(total.group()) && total.stripeCount() > 0) {
           empty.remove(total.group());
           bytes += total.shardBytes() * total.dataShardCount();
@@ -161,7 +165,7 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
     if (!left.isEmpty() && evacuation.mayWalk()) {
       var _ = evacuation.walk(left);
     }
-    var map = data.map.refresh();
+    var map = core.map().refresh();
     var empty = emptyGroups();
     var byScheme = map.groups().stream().collect(Collectors.groupingBy(PlacementGroup::scheme));
     for (var groups : byScheme.values()) {
@@ -171,7 +175,7 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
           && empty.containsAll(ids(groups))
           && !ids(groups).contains(new GroupId(map.nextGroupNumber() - 1))
           && !mayHaveShards(map, groups)) {
-        if (data.map.removeGroups(map, ids(groups), () -> !mayHaveShards(map, groups))) {
+        if (core.map().removeGroups(map, ids(groups), () -> !mayHaveShards(map, groups))) {
           LOG.info("nothing is stored with {} any more", groups.getFirst().scheme());
         }
         break;
@@ -193,7 +197,7 @@ final class EarlierCodes implements Worker.Owner, AutoCloseable {
       var first = Optional.of(new ShardKey(group.id(), new StripeId(0, 0), 0));
       for (int shard = 0; shard < group.disks().size(); shard++) {
         for (var id : group.disksOf(shard)) {
-          var disk = data.disks.disk(id);
+          var disk = core.disks().disk(id);
           if (disk.isPresent()
               ? disk.get().list(first, 1).stream()
                   .anyMatch(found -> found.key().group().equals(group.id()))

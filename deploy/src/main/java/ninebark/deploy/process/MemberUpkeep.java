@@ -5,16 +5,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.admin.disk.MachineEndpoints;
 import ninebark.deploy.admin.status.MemberStatus;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.member.Admission;
 import ninebark.deploy.setup.member.Machine;
 import ninebark.deploy.setup.member.Machines;
-import ninebark.deploy.setup.member.MemberMap;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.raft.IndexMembers;
@@ -24,17 +22,15 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the cluster follow its list of members. Each member adds its own replica to the index. The
- * background leader removes the disks of former members, and chooses the codes for those that are
- * left. Every step is derived from the list and the cluster map, so any machine continues it.
+ * Makes the cluster follow its list of members. Each member adds its own replica to the index, and
+ * runs the {@link MapUpkeep}.
  *
- * <p>Threads: two of its own, because adding a replica lasts until it has received the index.
+ * <p>Threads: one of its own, because adding a replica lasts until it has received the index.
  */
 final class MemberUpkeep
     implements Admission.Cluster, MachineEndpoints.Removal, Worker.Owner, AutoCloseable {
@@ -43,13 +39,10 @@ final class MemberUpkeep
 
   private final Member member;
   private final StoreData data;
-  private final BooleanSupplier isBackgroundLeader;
-  private final EarlierCodes earlierCodes;
-  private final BackgroundLoop mapLoop;
-  private final BackgroundLoop voterLoop;
 
-  /** The disks for which this process has chosen the codes last. Used by {@link #mapLoop}. */
-  private List<DiskId> plannedDisks = List.of();
+  private final EarlierCodes earlierCodes;
+  private final MapUpkeep mapUpkeep;
+  private final BackgroundLoop voterLoop;
 
   /** The list with which this machine's replica needed no change. Used by {@link #voterLoop}. */
   private Optional<Machines> settled = Optional.empty();
@@ -57,41 +50,17 @@ final class MemberUpkeep
   MemberUpkeep(Member member, StoreData data, StoreWorkers workers) {
     this.member = member;
     this.data = data;
-    isBackgroundLeader = workers.isBackgroundLeader;
-    earlierCodes = new EarlierCodes(data, workers);
-    mapLoop = new BackgroundLoop("disks of members", Cost.CONSTANT, INTERVAL, this::updateMap);
+    mapUpkeep =
+        new MapUpkeep(
+            workers, () -> member.file.get().machines(), member::updateDisks, member::updateCodes);
+    earlierCodes = mapUpkeep.earlierCodes;
     voterLoop = new BackgroundLoop("index voters", Cost.CONSTANT, INTERVAL, this::updateVoters);
   }
 
   void start() {
-    mapLoop.start();
+    mapUpkeep.start();
     voterLoop.start();
-    earlierCodes.start();
     data.admission.orElseThrow().setCluster(this);
-  }
-
-  private Duration updateMap() throws IOException {
-    boolean leads = isBackgroundLeader.getAsBoolean();
-    try {
-      member.updateDisks(data.index, data.map);
-      if (leads) {
-        var released = MemberMap.released(data.map.get(), member.file.get().machines());
-        if (!released.isEmpty()) {
-          var _ = data.map.change(now -> Relocation.remove(now, released));
-        }
-        var now = data.map.get();
-        var disks = now.disks().stream().map(DiskLocation::disk).toList();
-        if (now.failed().isEmpty() && !disks.equals(plannedDisks)) {
-          member.updateCodes(data.index, data.map);
-          plannedDisks = disks;
-        }
-      }
-    } catch (ConfigException unusable) {
-      throw new IOException(unusable.getMessage(), unusable);
-    }
-    earlierCodes.measure();
-    earlierCodes.keepUsedGroupsOpen(leads);
-    return INTERVAL;
   }
 
   private Duration updateVoters() throws IOException {
@@ -235,13 +204,13 @@ final class MemberUpkeep
 
   @Override
   public List<Worker> workers() {
-    return List.of(mapLoop, voterLoop, earlierCodes.workers().getFirst());
+    return Stream.concat(mapUpkeep.workers().stream(), Stream.of(voterLoop)).toList();
   }
 
   @Override
   public void close() {
-    earlierCodes.close();
+
     voterLoop.close();
-    mapLoop.close();
+    mapUpkeep.close();
   }
 }

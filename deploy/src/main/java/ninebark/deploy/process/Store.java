@@ -180,7 +180,7 @@ public final class Store implements AutoCloseable {
               resources);
       ProcessMetrics.bind(meters, place.identity());
       data = new StoreData(inputs, place, panic);
-      var workers = new StoreWorkers(inputs, data, this::runningReads);
+      var workers = new StoreWorkers(inputs, StoreCore.of(data), this::runningReads);
       s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
       // Before the admin part exists, no health check reports that the store is ready.
       s3.applyDeclarations();

@@ -16,7 +16,6 @@ import ninebark.deploy.admin.backup.GatewayIdentities;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.minio.BucketFolders;
 import ninebark.deploy.setup.plan.MinioVolume;
-import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.erasure.md5.Md5Service;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.access.identities.IdentityTransfer;
@@ -24,16 +23,13 @@ import ninebark.gateway.access.identities.SecretBox;
 import ninebark.gateway.access.sigv4.Signer;
 import ninebark.gateway.client.LocalClient;
 import ninebark.gateway.client.S3Provider;
-import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.record.audit.AuditCopy;
 import ninebark.gateway.record.audit.AuditDestination;
 import ninebark.gateway.record.audit.AuditWriter;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
-import ninebark.gateway.remote.replication.Replication;
 import ninebark.gateway.s3.backend.StorageClasses;
-import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.services.declare.DeclaredBuckets;
 import ninebark.gateway.services.declare.DeclaredIdentities;
 import ninebark.lifecycle.archive.ArchiveSource;
@@ -44,11 +40,8 @@ import ninebark.lifecycle.backup.RestoreTarget;
 import ninebark.lifecycle.backup.Restores;
 import ninebark.lifecycle.tier.TierCommands;
 import ninebark.lifecycle.tier.TierWorker;
-import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreClock;
-import ninebark.metadata.TracedIndex;
 import ninebark.metadata.pack.TierRecall;
-import ninebark.storagenode.background.ClientTraffic;
 
 /** The third part of a {@link Store}: the S3 endpoint, its audit log, replication and backup. */
 final class StoreGateway {
@@ -63,6 +56,7 @@ final class StoreGateway {
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
   private final StoreData data;
+  private final S3Service service;
 
   final Optional<ServerCertificates> certificates;
   final AuditWriter audit;
@@ -91,46 +85,10 @@ final class StoreGateway {
     certificates = ListenerCertificates.open(config.tls(), meters);
     audit =
         resources.add(AuditWriter.start(data.folder.audit(), config.audit().keepBytes(), meters));
-    gateway =
-        Gateway.start(
-            config.listen(),
-            certificates,
-            config.gateway(),
-            data.accounts,
-            new SecretBox(data.rootKeys),
-            data.cipher,
-            new TracedIndex(data.index),
-            workers.stripes,
-            data.classes,
-            md5::open,
-            config.lifecycle().day(),
-            workers.accesses::recordRead,
-            inputs.random(),
-            clock,
-            workers.traffic,
-            resources.add(TraceExport.start(config.traces(), inputs.name(), Version.ofBuild())),
-            audit,
-            meters);
-    workers.lifecycle.onAction(gateway.bucketLogs()::add);
-    resources.addWorkers(gateway);
-    resources.add(() -> gateway.close(drainTimeout.get()));
-    var copies = replication(workers.traffic);
-    var replication = new ChangeSender("replication", copies, data.index, clock, meters);
-    gateway.feeds().add(replication);
-    gateway
-        .replicationTargets()
-        .setProgress(new ReplicationProgress(clock.instant(), replication::failures));
-    identityReplication =
-        resources.add(new IdentityReplication(gateway.identities().shared(), clock));
-    replicatedBuckets =
-        resources.add(
-            new ReplicatedBuckets(
-                data.index,
-                gateway.replicationTargets(),
-                copies,
-                identityReplication,
-                clock,
-                meters));
+    service = new S3Service(inputs, workers, certificates, md5::open, audit, drainTimeout);
+    gateway = service.gateway;
+    identityReplication = service.identityReplication;
+    replicatedBuckets = service.replicatedBuckets;
     var identities =
         new GatewayIdentities(
             new IdentityTransfer(gateway.identities(), new SecretBox(data.rootKeys)));
@@ -217,22 +175,9 @@ final class StoreGateway {
   }
 
   void start(BooleanSupplier isBackgroundLeader) {
-    gateway.startBackgroundWork(isBackgroundLeader);
-    replicatedBuckets.start(data.hold.unlessHeld(RestoreHold.Scope.STORE, isBackgroundLeader));
+    service.start(isBackgroundLeader);
     backup.start();
     tiers.start();
-  }
-
-  private Replication replication(ClientTraffic traffic) {
-    var copies =
-        new Replication(
-            data.index,
-            gateway.replicationTargets(),
-            data.folder.cluster(),
-            gateway.storedBytes(),
-            traffic);
-    gateway.replicationTargets().setTest(copies::test);
-    return copies;
   }
 
   LocalClient localClient() {

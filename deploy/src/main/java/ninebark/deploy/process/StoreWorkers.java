@@ -40,7 +40,6 @@ import ninebark.scrubber.rebalance.StripeRebalancer;
 import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.ClientTraffic;
-import ninebark.storagenode.file.RealDiskFiles;
 import ninebark.storagenode.stripe.StripeCache;
 import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.stripe.StripeStore;
@@ -56,7 +55,7 @@ final class StoreWorkers {
   private final PrometheusMeterRegistry meters;
   private final OpenResources resources;
   private final SecureRandom random;
-  private final StoreData data;
+  private final StoreCore.Host host;
   private final Optional<IndexSnapshots> snapshots;
   private final PackCompactor compactor;
   private final LedgerBuilder ledger;
@@ -64,6 +63,7 @@ final class StoreWorkers {
   /** Present if the server still has data in the folder on which it began. */
   private final Optional<DiskRetirement> retirement;
 
+  final StoreCore core;
   final BooleanSupplier isBackgroundLeader;
   final ClientTraffic traffic = new ClientTraffic();
   final Scrubber scrubber;
@@ -82,58 +82,46 @@ final class StoreWorkers {
   /**
    * @param runningReads those of the gateway; not called before {@link #start}
    */
-  StoreWorkers(Store.Inputs inputs, StoreData data, Supplier<RunningReads> runningReads)
+  StoreWorkers(Store.Inputs inputs, StoreCore core, Supplier<RunningReads> runningReads)
       throws IOException {
     config = inputs.config();
     clock = inputs.clock();
     meters = inputs.meters();
     resources = inputs.resources();
     random = inputs.random();
-    this.data = data;
-    isBackgroundLeader = data.replicas.isPresent() ? backgroundLeader() : () -> true;
-    scrubber = resources.add(scrubber(), data.folder.index());
+    this.core = core;
+    host = core.host();
+    isBackgroundLeader = host.isInCluster() ? backgroundLeader() : () -> true;
+    scrubber = resources.add(scrubber(), host.indexFolder());
     diskFailover = resources.add(diskFailover());
     // Before the first status is requested.
     diskFailover.noteDisks();
     rebalancer = resources.add(rebalancer());
-    var cache =
-        resources.add(new StripeCache(config.stripes().cache(), data.nodes.isPresent(), meters));
-    snapshots = data.replica.map(present -> resources.add(snapshots(present), data.folder.index()));
+
+    snapshots =
+        host.replica().map(present -> resources.add(snapshots(present), host.indexFolder()));
     var compaction = new CompactionProgress();
     var nearlyFull =
         snapshots
-            .filter(_ -> data.nodes.isEmpty())
+            .filter(_ -> !host.isInCluster())
             .map(
                 present ->
                     new NearlyFullDisks(
                         this::diskStates,
-                        data.index,
+                        core.index(),
                         present,
                         clientReads(runningReads),
                         compaction));
-    var services =
-        new StripeStore.ClientServices(
-            Optional.of(cache),
-            Optional.of(data.tiers),
-            () -> nearlyFull.filter(NearlyFullDisks::isReclaiming).isPresent(),
-            new UploadPackMemory(data.index, AvailableMemory.packMemoryBytes(config)));
-    stripes =
-        resources.add(
-            stripes(
-                config.stripes().withLongerTimeouts(config.disk().spinUpTime()),
-                traffic,
-                services,
-                meters));
-    stripes.delegatePacksTo(new NodePacks(data.tasks, data.map, data.disks::disk));
+    stripes = clientStripes(nearlyFull);
     stripeRebalancer = resources.add(stripeRebalancer());
     transitions = transitions();
     compactor =
         resources.add(
             new PackCompactor(
-                data.index,
+                core.index(),
                 stripes,
-                data.map,
-                data.disks::status,
+                core.map(),
+                core.disks()::status,
                 transitions::throttleFor,
                 compaction,
                 meters));
@@ -141,50 +129,40 @@ final class StoreWorkers {
         resources.add(
             garbageCollector(
                 nearlyFull.isPresent() ? nearlyFull.get() : GarbageCollector.EarlyErasure.NONE));
-    ledger = resources.add(new LedgerBuilder(data.index, scrubber::clientsAreBusy, clock));
+    ledger = resources.add(new LedgerBuilder(core.index(), scrubber::clientsAreBusy, clock));
     garbageCollector.setHold(
         new SnapshotHold(
-            data.index,
+            core.index(),
             snapshots,
             config.snapshots().interval(),
             config.garbageCollection().grace(),
             this::diskStates));
-    rules = new DocumentRules(data.index, config.tiering());
+    rules = new DocumentRules(core.index(), config.tiering());
     lifecycle =
         resources.add(
-            new LifecycleWorker(data.index, rules, transitions, clock, config.lifecycle(), meters));
+            new LifecycleWorker(
+                core.index(), rules, transitions, clock, config.lifecycle(), meters));
     abandonedUploads =
         resources.add(
             new AbandonedUploads(
-                data.index,
+                core.index(),
                 config.lifecycle().dayLength(),
                 config.garbageCollection().abandonedUploadAge(),
                 clock));
     reencodings =
         resources.add(
             new ReencodingWorker(
-                data.index,
+                core.index(),
                 stripes,
-                data.map,
+                core.map(),
                 transitions,
                 compactor::request,
                 clock,
                 config.lifecycle(),
                 meters));
-    retirement =
-        data.map.get().retiringDisks().isEmpty()
-            ? Optional.empty()
-            : Optional.of(
-                resources.add(
-                    new DiskRetirement(
-                        data.index,
-                        stripes,
-                        data.map,
-                        data.disks::disk,
-                        transitions,
-                        StorageClasses.STANDARD)));
+    retirement = retirement();
     accesses =
-        resources.add(new AccessRecorder(data.index, config.lifecycle().day(), clock, meters));
+        resources.add(new AccessRecorder(core.index(), config.lifecycle().day(), clock, meters));
   }
 
   void start() {
@@ -195,38 +173,73 @@ final class StoreWorkers {
     stripeRebalancer.start();
     snapshots.ifPresent(IndexSnapshots::start);
 
-    garbageCollector.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
+    garbageCollector.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
     lifecycle.start(isBackgroundLeader);
     abandonedUploads.start(isBackgroundLeader);
     reencodings.start(isBackgroundLeader);
     // Without garbage collection, a compaction only takes more space.
-    compactor.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
+    compactor.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader));
     retirement.ifPresent(
-        worker -> worker.start(data.hold.unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader)));
+        worker ->
+            worker.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader)));
     accesses.start();
+  }
+
+  private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {
+    var cache =
+        resources.add(new StripeCache(config.stripes().cache(), host.isInCluster(), meters));
+    var services =
+        new StripeStore.ClientServices(
+            Optional.of(cache),
+            Optional.of(core.tiers()),
+            () -> nearlyFull.filter(NearlyFullDisks::isReclaiming).isPresent(),
+            new UploadPackMemory(core.index(), AvailableMemory.packMemoryBytes(config)));
+    var store =
+        resources.add(
+            stripes(
+                config.stripes().withLongerTimeouts(config.disk().spinUpTime()),
+                traffic,
+                services,
+                meters));
+    store.delegatePacksTo(new NodePacks(core.tasks(), core.map(), core.disks()::disk));
+    return store;
+  }
+
+  private Optional<DiskRetirement> retirement() {
+    return core.map().get().retiringDisks().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            resources.add(
+                new DiskRetirement(
+                    core.index(),
+                    stripes,
+                    core.map(),
+                    core.disks()::disk,
+                    transitions,
+                    StorageClasses.STANDARD)));
   }
 
   private BooleanSupplier backgroundLeader() {
     var backgroundLeader =
         resources.add(
             BackgroundLeader.start(
-                data.index,
+                core.index(),
                 BackgroundLeader.LEASE,
-                data.time::isOwnClockRight,
-                data.creationTimes::setGcWatermark,
+                core.time()::isOwnClockRight,
+                core.creationTimes()::setGcWatermark,
                 meters));
     return backgroundLeader::isHeld;
   }
 
   private Scrubber scrubber() throws IOException {
     return Scrubber.open(
-        new RealDiskFiles(data.folder.scrubber()),
-        data.map,
-        data.disks,
-        data.tasks,
-        data.index,
-        data.replicas.map(_ -> new SharedScrubState(data.index)),
-        new DataFolderScrub(data),
+        host.journal(),
+        core.map(),
+        core.disks(),
+        core.tasks(),
+        core.index(),
+        host.isInCluster() ? Optional.of(new SharedScrubState(core.index())) : Optional.empty(),
+        host.inspector(),
         config.repair(),
         // Drives can only sleep between passes, so these should be short.
         config.disk().sleep() ? config.scrub().atFullSpeed() : config.scrub(),
@@ -238,11 +251,11 @@ final class StoreWorkers {
 
   private DiskFailover diskFailover() {
     return new DiskFailover(
-        data.map,
-        data.disks::disk,
-        id -> data.disks.status(id).fault(),
+        core.map(),
+        core.disks()::disk,
+        id -> core.disks().status(id).fault(),
         isBackgroundLeader,
-        data::connectJoinedNodes,
+        host.onMap(),
         () -> scrubber.check().request(),
         config.repair(),
         config.rebalance().internal().pollInterval());
@@ -250,9 +263,9 @@ final class StoreWorkers {
 
   private Rebalancer rebalancer() {
     return new Rebalancer(
-        data.map,
-        data.disks::disk,
-        data.tasks,
+        core.map(),
+        core.disks()::disk,
+        core.tasks(),
         this::areDisksNeeded,
         loss -> scrubber.repair().report(loss),
         isBackgroundLeader,
@@ -263,15 +276,15 @@ final class StoreWorkers {
 
   private StripeRebalancer stripeRebalancer() {
     return new StripeRebalancer(
-        data.map,
-        data.disks::disk,
-        data.tasks,
-        data.index,
+        core.map(),
+        core.disks()::disk,
+        core.tasks(),
+        core.index(),
         stripes,
         this::areDisksNeeded,
         loss -> scrubber.repair().report(loss),
         isBackgroundLeader,
-        data.creationTimes,
+        core.creationTimes(),
         config.rebalance(),
         meters);
   }
@@ -288,10 +301,10 @@ final class StoreWorkers {
       MeterRegistry meters) {
     return new StripeStore(
         memory,
-        data.cipher,
-        data.map,
-        data.disks::disk,
-        data.creationTimes,
+        core.cipher(),
+        core.map(),
+        core.disks()::disk,
+        core.creationTimes(),
         ThreadLocalRandom::current,
         scrubber,
         traffic,
@@ -309,15 +322,15 @@ final class StoreWorkers {
                 StripeStore.ClientServices.NONE,
                 new SimpleMeterRegistry()));
     return new IndexSnapshots(
-        data.folder.indexCopy(),
+        host.indexCopy(),
         present,
-        data.index,
+        core.index(),
         new IndexSnapshots.Storage(
             ownStripes,
             StorageClasses.STANDARD,
-            () -> data.classes.kind(StorageClasses.STANDARD),
+            () -> core.classes().kind(StorageClasses.STANDARD),
             this::newContentId),
-        data.folder.cluster(),
+        core.cluster(),
         config.snapshots(),
         clock,
         meters);
@@ -325,12 +338,12 @@ final class StoreWorkers {
 
   private GarbageCollector garbageCollector(GarbageCollector.EarlyErasure early) {
     return new GarbageCollector(
-        data.index,
+        core.index(),
         stripes,
         early,
         clock,
         config.garbageCollection(),
-        data.creationTimes::setGcWatermark,
+        core.creationTimes()::setGcWatermark,
         meters);
   }
 
@@ -349,16 +362,18 @@ final class StoreWorkers {
   }
 
   private List<DiskStatus> diskStates() {
-    return data.map.get().disks().stream().map(place -> data.disks.status(place.disk())).toList();
+    return core.map().get().disks().stream()
+        .map(place -> core.disks().status(place.disk()))
+        .toList();
   }
 
   private TransitionWorker transitions() {
     return new TransitionWorker(
-        data.index,
+        core.index(),
         stripes,
-        data.classes::longTermKinds,
-        data.tiers,
-        data.map,
+        core.classes()::longTermKinds,
+        core.tiers(),
+        core.map(),
         this::newContentId,
         scrubber::clientsAreBusy,
         config.lifecycle());

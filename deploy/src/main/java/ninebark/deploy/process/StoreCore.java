@@ -1,0 +1,93 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import ninebark.gateway.access.Accounts;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.tier.Tiers;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Index;
+import ninebark.metadata.IndexInspector;
+import ninebark.metadata.RestoreHold;
+import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DataCipher;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.RootKeys;
+import ninebark.storagenode.file.DiskFiles;
+import ninebark.storagenode.file.RealDiskFiles;
+import ninebark.storagenode.stripe.StripeClock;
+import ninebark.storagenode.task.DiskTasks;
+
+/**
+ * The open index, disks and keys on which {@link StoreWorkers} and {@link S3Service} run. It hides
+ * how they were opened, so the simulation builds the same parts on simulated disks and a simulated
+ * log.
+ *
+ * @param tasks runs background work on shards where their disks are
+ */
+public record StoreCore(
+    UUID cluster,
+    Index index,
+    Timekeeper time,
+    CurrentClusterMap map,
+    Disks disks,
+    DiskTasks tasks,
+    RootKeys rootKeys,
+    DataCipher cipher,
+    Accounts accounts,
+    Tiers tiers,
+    StorageClasses classes,
+    StripeClock creationTimes,
+    Host host) {
+  /**
+   * What the workers need of the machine on which they run.
+   *
+   * @param isInCluster true if other processes share the disks and the background work
+   * @param indexFolder lies on the same device as the journal
+   * @param indexCopy the folder in which a snapshot is prepared
+   * @param journal the files of the scrubber
+   * @param inspector scrubs what the machine stores besides shards
+   * @param onMap receives the cluster map regularly, to connect to new storage nodes
+   */
+  record Host(
+      boolean isInCluster,
+      Optional<SelfRepairingIndex> replica,
+      Path indexFolder,
+      Path indexCopy,
+      DiskFiles journal,
+      IndexInspector inspector,
+      Consumer<ClusterMap> onMap) {}
+
+  static StoreCore of(StoreData data) throws IOException {
+    return new StoreCore(
+        data.folder.cluster(),
+        data.index,
+        data.time,
+        data.map,
+        data.disks,
+        data.tasks,
+        data.rootKeys,
+        data.cipher,
+        data.accounts,
+        data.tiers,
+        data.classes,
+        data.creationTimes,
+        new Host(
+            data.nodes.isPresent(),
+            data.replica,
+            data.folder.index(),
+            data.folder.indexCopy(),
+            new RealDiskFiles(data.folder.scrubber()),
+            new DataFolderScrub(data),
+            data::connectJoinedNodes));
+  }
+
+  public RestoreHold hold() {
+    return new RestoreHold(index);
+  }
+}
