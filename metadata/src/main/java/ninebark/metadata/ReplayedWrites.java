@@ -20,7 +20,7 @@ public record ReplayedWrites(List<Period> periods) {
   /** The dates of one recovery; both are included. */
   public record Period(Instant first, Instant last) {
     public void save(Index index) throws IOException {
-      var _ = index.submit(new Command.SaveReport(new Report(ROWS + first, last.toString())));
+      Reports.save(index, ROWS + first, last.toString());
     }
   }
 

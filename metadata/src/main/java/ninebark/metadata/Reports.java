@@ -29,7 +29,7 @@ public final class Reports {
   static final int LEVEL = 3;
 
   /** Each refusal means that another writer has succeeded. */
-  private static final int MAX_ATTEMPTS = 100;
+  static final int MAX_ATTEMPTS = 100;
 
   /** Reads and writes reports. */
   public interface Update {
@@ -47,6 +47,11 @@ public final class Reports {
 
   private Reports(Index index) {
     this.index = index;
+  }
+
+  /** Replaces a report whose new text depends on no stored text. An empty text deletes it. */
+  public static void save(Index index, String name, String text) throws IOException {
+    update(index, reports -> reports.put(name, text));
   }
 
   /** Applies an update atomically. An update that writes nothing submits no command. */

@@ -141,8 +141,12 @@ public record RestoreHold(Index index) {
 
   /** Holds the store, because a replica has found that the index lost writes. */
   public void placeForLostWrites(String replica) throws IOException {
-    place(Scope.DISKS);
-    save(ROWS + LOST_WRITES + replica, YES);
+    Reports.update(
+        index,
+        reports -> {
+          reports.put(ROWS + Scope.DISKS.name(), YES);
+          reports.put(ROWS + LOST_WRITES + replica, YES);
+        });
   }
 
   /** Holds a bucket, or replaces the record of its hold. */
@@ -197,26 +201,35 @@ public record RestoreHold(Index index) {
 
   /** Forgets which tiers were restored, because the index was replaced since. */
   public void forgetSources() throws IOException {
-    for (var tier : state().restoredTiers()) {
-      setTierRestored(tier, false);
-    }
+    Reports.update(index, reports -> reports.deleteAll(ROWS + TIERS));
   }
 
   /**
    * Ends the hold. An interrupted release can be repeated, because the row by which held buckets
    * are found is deleted last.
+   *
+   * @throws IOException also if the hold has changed meanwhile, because the operator has not seen
+   *     its new reason
    */
   public void release() throws IOException {
+    var released = index.query(new Query.ListReports(ROWS));
     if (state().covers(Scope.STORE)) {
       save(RESUMED, YES);
     }
     for (var bucket : buckets()) {
       var _ = index.submit(new Command.DeleteDocument(bucket.id(), DocumentName.HELD));
     }
-    // The names of scopes are in capitals, so they sort first.
-    for (var row : index.query(new Query.ListReports(ROWS)).reversed()) {
-      save(row.name(), "");
-    }
+    Reports.update(
+        index,
+        reports -> {
+          var rows = reports.list(ROWS);
+          if (!released.containsAll(rows)) {
+            throw new IOException(
+                "the store was put on hold again meanwhile; see 'ninebark status', and then repeat the command");
+          }
+          // The names of scopes are in capitals, so they sort first.
+          rows.reversed().forEach(row -> reports.delete(row.name()));
+        });
   }
 
   /**
@@ -240,6 +253,6 @@ public record RestoreHold(Index index) {
   }
 
   private void save(String name, String text) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(name, text)));
+    Reports.save(index, name, text);
   }
 }

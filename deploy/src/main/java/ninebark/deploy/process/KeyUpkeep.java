@@ -14,9 +14,9 @@ import ninebark.deploy.setup.member.Machine;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.AllBuckets;
-import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -104,7 +104,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
             && data.index.query(new Query.ReadFeatureLevel()) < REPORTING_LEVEL;
     var own = data.secrets().orElseThrow().report();
     if (!own.equals(reports.get(ownName()))) {
-      save(SHARES + ownName(), AdminJson.write(own));
+      Reports.save(data.index, SHARES + ownName(), AdminJson.write(own));
     }
     if (reports.values().stream().anyMatch(other -> other.keyVersionCount() > versionCount())) {
       // An idle member would otherwise learn of a rotation only with its next request.
@@ -116,7 +116,13 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
     copiedVersionCount = Integer.parseInt(rows.getOrDefault(COPIED, "0"));
     int count = versionCount();
     if (copiedVersionCount < count && !data.rootKey.isInEnvironment() && isCopied(count)) {
-      save(COPIED, Integer.toString(count));
+      Reports.update(
+          data.index,
+          reports -> {
+            if (Integer.parseInt(reports.get(COPIED).orElse("0")) < count) {
+              reports.put(COPIED, Integer.toString(count));
+            }
+          });
     }
     if (!hasBackup() && roundCount++ % ROUNDS_PER_SEARCH == 0) {
       isBackupDue = holdsDataAfterSetup();
@@ -141,10 +147,6 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
       }
     }
     return false;
-  }
-
-  private void save(String name, String text) throws IOException {
-    var _ = data.index.submit(new Command.SaveReport(new Report(name, text)));
   }
 
   private List<String> members() {

@@ -145,11 +145,14 @@ public final class Backup implements Worker.Owner, AutoCloseable {
             "%s: %s. If this is the real store and it lacks nothing, add --take-over"
                 .formatted(access, new SecondWriterException().getMessage()));
       }
-      var written = state.written(plan);
-      if (written.failure().isPresent()) {
-        state.save(written.withFailure(Optional.empty()));
-      }
-      state.save(plan);
+      state.update(
+          current -> {
+            var written = current.written(plan);
+            if (written.failure().isPresent()) {
+              current.save(written.withFailure(Optional.empty()));
+            }
+            current.save(plan);
+          });
       hold.setBackupMissing(false);
       return plan.hasObjectLock() && provider.isMinio();
     }

@@ -18,19 +18,27 @@ import java.util.stream.Stream;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Manifest;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
  * The state of the backup in the index, so that each gateway can show and continue it. Threads:
- * safe, unless it has a {@link Guard} that is not thread-safe.
+ * safe, unless it belongs to a round.
+ *
+ * @param round present if all changes are conditional on that round not being overtaken
+ * @param transaction present within {@link #update}
  */
-record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard guard) {
+record BackupState(
+    Index index,
+    DataCipher cipher,
+    Optional<String> tier,
+    Optional<KnownManifests> round,
+    Optional<Reports> transaction) {
   private static final Row<BackupPlan> PLAN = Row.of("backup/plan", BackupPlan.class);
   private static final Row<Written> WRITTEN = Row.of("backup/written", Written.class);
   private static final Row<Checked> CHECKED = Row.of("backup/checked", Checked.class);
@@ -55,12 +63,14 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   private static final Row<Damage> DAMAGE = Row.of("backup/damage", Damage.class);
 
   /**
-   * Runs before each change of the state, and prevents the change by throwing. A round can take
-   * hours, so it must not overwrite what a newer round has recorded meanwhile. The guard and the
-   * change are two requests to the index, so they are not atomic.
+   * The manifests that the index had when a round began, and those that the round has added. A
+   * round can take hours, so it must change nothing once another gateway has recorded a manifest.
    */
-  interface Guard {
-    void check() throws IOException;
+  record KnownManifests(BackupPlan plan, Set<Instant> times) {}
+
+  /** Reads and changes the state. It may run several times; see {@link Reports}. */
+  interface Update {
+    void apply(BackupState current) throws IOException;
   }
 
   /** The last chosen retention. It outlives the plan. */
@@ -235,11 +245,38 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   BackupState(Index index, DataCipher cipher, Optional<String> tier) {
-    this(index, cipher, tier, () -> {});
+    this(index, cipher, tier, Optional.empty(), Optional.empty());
   }
 
-  BackupState guardedBy(Guard newGuard) {
-    return new BackupState(index, cipher, tier, newGuard);
+  BackupState ofRound(KnownManifests known) {
+    return new BackupState(index, cipher, tier, Optional.of(known), transaction);
+  }
+
+  /** Applies an update atomically, or as a part of the update that is running. */
+  void update(Update update) throws IOException {
+    if (transaction.isPresent()) {
+      update.apply(this);
+      return;
+    }
+    Reports.update(
+        index,
+        reports -> {
+          var current = new BackupState(index, cipher, tier, round, Optional.of(reports));
+          current.requireNotOvertaken();
+          update.apply(current);
+        });
+  }
+
+  /**
+   * @throws SupersededException if another gateway has sent a manifest since the round began
+   */
+  void requireNotOvertaken() throws IOException {
+    if (round.isPresent()
+        && !sent(round.get().plan).manifests().stream()
+            .map(Manifest.Link::time)
+            .allMatch(round.get().times::contains)) {
+      throw SupersededException.byAnotherGateway();
+    }
   }
 
   private String name(Row<?> row) {
@@ -295,6 +332,10 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     write(sentRow(plan), sent);
   }
 
+  void setRole(BackupPlan plan, Role role, Optional<Instant> rival) throws IOException {
+    update(current -> current.save(plan, current.sent(plan).with(role, rival)));
+  }
+
   /** Returns the newest manifest that this store is known to have written to the archive. */
   Optional<Manifest.Link> head(BackupPlan plan) throws IOException {
     return written(plan).head().map(sent(plan)::linkTo);
@@ -323,16 +364,22 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void adopt(BackupPlan plan, Instant manifest) throws IOException {
-    endReading(plan);
-    endLocking(plan);
-    setUnprotected(plan, true);
-    write(ofFolder(ADOPTED, plan), manifest.toString());
+    update(
+        current -> {
+          current.endReading(plan);
+          current.endLocking(plan);
+          current.setUnprotected(plan, true);
+          current.write(ofFolder(ADOPTED, plan), manifest.toString());
+        });
   }
 
   void confirmAdopted(BackupPlan plan, Instant manifest) throws IOException {
-    if (adopted(plan).equals(Optional.of(manifest))) {
-      remove(ofFolder(ADOPTED, plan));
-    }
+    update(
+        current -> {
+          if (current.adopted(plan).equals(Optional.of(manifest))) {
+            current.remove(ofFolder(ADOPTED, plan));
+          }
+        });
   }
 
   /**
@@ -414,19 +461,23 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
    * matter how a round and an extension overlap.
    */
   void noteLock(BackupPlan plan, Manifest next, Instant end) throws IOException {
-    var days = new ArrayList<LocksEnd>();
-    for (var day : unextendedLocks(plan)) {
-      // Uploads after the predecessor have failed, so no extension will ever cover their names.
-      days.add(new LocksEnd(day.end, next.previous().filter(day.head::isAfter).orElse(day.head)));
-    }
-    var earliest = end;
-    if (!days.isEmpty()
-        && (days.size() >= UploadLocks.MAX_DAYS
-            || days.getLast().end.plus(Duration.ofDays(1)).isAfter(end))) {
-      earliest = Collections.min(List.of(end, days.removeLast().end));
-    }
-    days.add(new LocksEnd(earliest, next.time()));
-    write(ofFolder(UPLOAD_LOCKS, plan), new UploadLocks(days));
+    update(
+        current -> {
+          var days = new ArrayList<LocksEnd>();
+          for (var day : current.unextendedLocks(plan)) {
+            // Uploads after the predecessor have failed, so no extension will cover their names.
+            days.add(
+                new LocksEnd(day.end, next.previous().filter(day.head::isAfter).orElse(day.head)));
+          }
+          var earliest = end;
+          if (!days.isEmpty()
+              && (days.size() >= UploadLocks.MAX_DAYS
+                  || days.getLast().end.plus(Duration.ofDays(1)).isAfter(end))) {
+            earliest = Collections.min(List.of(end, days.removeLast().end));
+          }
+          days.add(new LocksEnd(earliest, next.time()));
+          current.write(ofFolder(UPLOAD_LOCKS, plan), new UploadLocks(days));
+        });
   }
 
   /**
@@ -456,21 +507,28 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   /** Records damage, so that the status shows it until the next check. */
   void reportDamage(BackupPlan plan, String description, Optional<StripeId> pack)
       throws IOException {
-    var before = damage(plan);
-    var packs = new HashSet<>(before.map(Damage::packs).orElse(Set.of()));
-    boolean isNew = pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
-    if (before.isEmpty() || isNew) {
-      var first = before.map(Damage::first).orElse(description.replaceAll("\\p{Cc}", "?"));
-      var url = plan.access().url();
-      writeShared(DAMAGE, url, new Damage(url, first, packs));
-    }
+    update(
+        current -> {
+          var before = current.damage(plan);
+          var packs = new HashSet<>(before.map(Damage::packs).orElse(Set.of()));
+          boolean isNew =
+              pack.isPresent() && packs.size() < Damage.MAX_PACKS && packs.add(pack.get());
+          if (before.isEmpty() || isNew) {
+            var first = before.map(Damage::first).orElse(description.replaceAll("\\p{Cc}", "?"));
+            var url = plan.access().url();
+            current.writeShared(DAMAGE, url, new Damage(url, first, packs));
+          }
+        });
   }
 
   /** Forgets the damage that a check has examined, unless more was reported meanwhile. */
   void forget(BackupPlan plan, Damage examined) throws IOException {
-    if (damage(plan).equals(Optional.of(examined))) {
-      remove(DAMAGE);
-    }
+    update(
+        current -> {
+          if (current.damage(plan).equals(Optional.of(examined))) {
+            current.remove(DAMAGE);
+          }
+        });
   }
 
   /** Returns the time until which locks may last that this store set for a longer retention. */
@@ -479,18 +537,22 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   void save(BackupPlan plan) throws IOException {
-    var longer =
-        keep()
-            .filter(last -> last.url.equals(plan.access().url()))
-            .filter(last -> last.time.compareTo(plan.keep()) > 0);
-    if (longer.isPresent()) {
-      var end = plan.requested().plus(longer.get().time).plus(BackupPlan.LOCK_MARGIN);
-      if (end.isAfter(longerLocksEnd(plan))) {
-        write(ofFolder(LONGER_LOCKS, plan), end.toString());
-      }
-    }
-    save(new Keep(plan.access().url(), plan.keep()));
-    write(PLAN, plan);
+    update(
+        current -> {
+          var longer =
+              current
+                  .keep()
+                  .filter(last -> last.url.equals(plan.access().url()))
+                  .filter(last -> last.time.compareTo(plan.keep()) > 0);
+          if (longer.isPresent()) {
+            var end = plan.requested().plus(longer.get().time).plus(BackupPlan.LOCK_MARGIN);
+            if (end.isAfter(current.longerLocksEnd(plan))) {
+              current.write(ofFolder(LONGER_LOCKS, plan), end.toString());
+            }
+          }
+          current.save(new Keep(plan.access().url(), plan.keep()));
+          current.write(PLAN, plan);
+        });
   }
 
   Optional<Reading> reading(BackupPlan plan) throws IOException {
@@ -515,15 +577,21 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
    * complete backup.
    */
   void save(Locking cursor) throws IOException {
-    if (!hasMovedFrom(cursor.url)) {
-      write(LOCKING, cursor);
-    }
+    update(
+        current -> {
+          if (!current.hasMovedFrom(cursor.url)) {
+            current.write(LOCKING, cursor);
+          }
+        });
   }
 
   void endLocking(BackupPlan plan) throws IOException {
-    if (!hasMovedFrom(plan.access().url())) {
-      remove(LOCKING);
-    }
+    update(
+        current -> {
+          if (!current.hasMovedFrom(plan.access().url())) {
+            current.remove(LOCKING);
+          }
+        });
   }
 
   Optional<RestoreCursor.Saved> restoring() throws IOException {
@@ -565,24 +633,44 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
     writeShared(WRITTEN, written.url, written);
   }
 
+  /** Records an extension of locks in the result of the last check, if there is one. */
+  void saveLocks(BackupPlan plan, Locks locks) throws IOException {
+    update(
+        current -> {
+          var last = current.checked(plan);
+          if (last.isPresent()) {
+            current.save(last.get().with(locks));
+          }
+        });
+  }
+
   void save(Checked checked) throws IOException {
     writeShared(CHECKED, checked.url, checked);
   }
 
   /** Removes the plan and any requested take-over, which a later backup must not inherit. */
   void removePlan() throws IOException {
-    remove(PLAN);
-    remove(TAKE_OVER);
+    update(
+        current -> {
+          current.remove(PLAN);
+          current.remove(TAKE_OVER);
+        });
   }
 
   private <T> void writeShared(Row<T> row, String url, T value) throws IOException {
-    requireNotMovedFrom(url);
-    write(row, value);
+    update(
+        current -> {
+          current.requireNotMovedFrom(url);
+          current.write(row, value);
+        });
   }
 
   private void removeShared(Row<?> row, BackupPlan plan) throws IOException {
-    requireNotMovedFrom(plan.access().url());
-    remove(row);
+    update(
+        current -> {
+          current.requireNotMovedFrom(plan.access().url());
+          current.remove(row);
+        });
   }
 
   /**
@@ -602,12 +690,18 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   private void remove(Row<?> row) throws IOException {
-    guard.check();
-    var _ = index.submit(new Command.SaveReport(new Report(name(row), "")));
+    put(row, "");
+  }
+
+  private void put(Row<?> row, String text) throws IOException {
+    update(current -> current.transaction.orElseThrow().put(name(row), text));
   }
 
   private <T> Optional<T> read(Row<T> row) throws IOException {
-    var found = index.query(new Query.ListReports(name(row)));
+    var found =
+        transaction.isPresent()
+            ? transaction.get().list(name(row))
+            : index.query(new Query.ListReports(name(row)));
     return found.isEmpty() ? Optional.empty() : Optional.of(open(row, found.getFirst()));
   }
 
@@ -616,8 +710,6 @@ record BackupState(Index index, DataCipher cipher, Optional<String> tier, Guard 
   }
 
   private <T> void write(Row<T> row, T value) throws IOException {
-    var text = Base64.getEncoder().encodeToString(row.format.seal(cipher, value));
-    guard.check();
-    var _ = index.submit(new Command.SaveReport(new Report(name(row), text)));
+    put(row, Base64.getEncoder().encodeToString(row.format.seal(cipher, value)));
   }
 }

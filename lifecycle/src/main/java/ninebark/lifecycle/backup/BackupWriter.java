@@ -30,9 +30,9 @@ import ninebark.storagenode.provider.Provider;
  * starts a second chain, which the other writer reports, and which makes a restore ask.
  *
  * <p>Gateways of the same store are not second writers, but their rounds overlap when the
- * background leader changes during a round. Before each change of the index, a round therefore
- * checks that no other gateway has recorded a manifest since it began. Otherwise it ends, so that
- * the chain does not fork and no newer result is lost.
+ * background leader changes during a round. Each change of the index therefore has the condition
+ * that no other gateway has recorded a manifest since the round began. Otherwise the round ends, so
+ * that the chain does not fork and no newer result is lost.
  *
  * <p>Threads: one.
  */
@@ -41,7 +41,7 @@ final class BackupWriter {
   private static final int FULL_RUNS_PER_RETENTION = 4;
 
   private final ArchiveSource source;
-  private final BackupState unguardedState;
+  private final BackupState sharedState;
   private final Provider provider;
   private Optional<ManifestWriter> writer = Optional.empty();
   private Optional<BackupState.Checked> appliedCheck = Optional.empty();
@@ -49,7 +49,7 @@ final class BackupWriter {
 
   BackupWriter(ArchiveSource source, BackupState state, Provider provider) {
     this.source = source;
-    this.unguardedState = state;
+    this.sharedState = state;
     this.provider = provider;
   }
 
@@ -60,16 +60,19 @@ final class BackupWriter {
    * @throws SupersededException if newer work of this store has replaced the round
    */
   boolean write(BackupPlan plan, Instant now) throws IOException {
-    var before = unguardedState.written(plan);
+    var before = sharedState.written(plan);
     try {
       return new Round(plan, before, now).write();
     } catch (IOException | RuntimeException failure) {
-      // If the record has changed, another gateway has newer knowledge of the backup.
-      if (!Thread.currentThread().isInterrupted()
-          && !(failure instanceof SupersededException)
-          && unguardedState.written(plan).equals(before)) {
-        unguardedState.save(
-            before.withFailure(Optional.of(Failures.describe(failure).replaceAll("\\p{Cc}", "?"))));
+      if (!Thread.currentThread().isInterrupted() && !(failure instanceof SupersededException)) {
+        var reason = Failures.describe(failure).replaceAll("\\p{Cc}", "?");
+        sharedState.update(
+            current -> {
+              // If the record has changed, another gateway has newer knowledge of the backup.
+              if (current.written(plan).equals(before)) {
+                current.save(before.withFailure(Optional.of(reason)));
+              }
+            });
       }
       throw failure;
     }
@@ -77,7 +80,7 @@ final class BackupWriter {
 
   /** Leaves a notice if another writer has continued the archive, and writes nothing else. */
   void leaveIfBehind(BackupPlan plan, Instant now) throws IOException {
-    new Round(plan, unguardedState.written(plan), now).leaveIfBehind();
+    new Round(plan, sharedState.written(plan), now).leaveIfBehind();
   }
 
   /**
@@ -85,12 +88,12 @@ final class BackupWriter {
    * had stopped writing. That can only be a copy of the server, so its take-over does not count.
    */
   boolean leaveIfWrittenAfter(BackupPlan plan, Instant newest, Instant now) throws IOException {
-    return new Round(plan, unguardedState.written(plan), now).leaveIfWrittenAfter(newest);
+    return new Round(plan, sharedState.written(plan), now).leaveIfWrittenAfter(newest);
   }
 
   /** Repeats this store's newest manifest, if the provider has it, and archives no change. */
   void announce(BackupPlan plan, Instant now) throws IOException {
-    if (new Round(plan, unguardedState.written(plan), now).openHead()) {
+    if (new Round(plan, sharedState.written(plan), now).openHead()) {
       repeat(plan);
     }
   }
@@ -98,18 +101,21 @@ final class BackupWriter {
   /** Writes a successor of the manifest of the last round, with the same content. */
   void repeat(BackupPlan plan) throws IOException {
     var next = manifests().repeat(manifests().head().orElseThrow().clock(), Optional.empty());
-    var before = unguardedState.written(plan);
-    if (before.head().filter(next.time()::isBefore).isPresent()) {
-      throw SupersededException.byAnotherGateway();
-    }
-    unguardedState.save(
-        new BackupState.Written(
-            before.url(),
-            Optional.of(next.time()),
-            before.completeUntil(),
-            before.unreadableCount(),
-            before.withheld(),
-            Optional.empty()));
+    sharedState.update(
+        current -> {
+          var before = current.written(plan);
+          if (before.head().filter(next.time()::isBefore).isPresent()) {
+            throw SupersededException.byAnotherGateway();
+          }
+          current.save(
+              new BackupState.Written(
+                  before.url(),
+                  Optional.of(next.time()),
+                  before.completeUntil(),
+                  before.unreadableCount(),
+                  before.withheld(),
+                  Optional.empty()));
+        });
   }
 
   /** Returns the writer of the last round. */
@@ -118,18 +124,15 @@ final class BackupWriter {
   }
 
   private final class Round {
-    private final BackupState state = unguardedState.guardedBy(this::requireNotOvertaken);
+    private final BackupState state;
     private final BackupPlan plan;
     private final BackupState.Written before;
     private final Instant now;
-    private final Archive archive = new Archive(provider, state.cipher(), state.tier());
-    private final int keyVersion = state.cipher().newestVersion();
+    private final Archive archive;
+    private final int keyVersion = sharedState.cipher().newestVersion();
     private final OwnChain chain;
     private final List<Instant> abandoned = new ArrayList<>();
 
-    /**
-     * The manifests that the index had when this round began, and those that the round has added.
-     */
     private final Set<Instant> knownManifests = new HashSet<>();
 
     /** True if the provider returns the head, but release 0.1.0 has recorded no digest of it. */
@@ -139,21 +142,21 @@ final class BackupWriter {
       this.plan = plan;
       this.before = before;
       this.now = now;
+      state = sharedState.ofRound(new BackupState.KnownManifests(plan, knownManifests));
+      archive = new Archive(provider, state.cipher(), state.tier());
       chain = new OwnChain(archive, state, plan, source.store());
       state.sent(plan).manifests().forEach(link -> knownManifests.add(link.time()));
     }
 
     /**
-     * Ends this round if another gateway has sent a manifest since it began. Besides guarding the
-     * state, this follows each listing of the provider's manifests. The index remembers only the
-     * newest manifests of that gateway, so the older ones would look like those of a second writer.
+     * Lists the manifests of other writers, unless another gateway has overtaken this round. The
+     * index remembers only the newest manifests of that gateway, so the older ones would look like
+     * those of a second writer.
      */
-    private void requireNotOvertaken() throws IOException {
-      for (var link : state.sent(plan).manifests()) {
-        if (!knownManifests.contains(link.time())) {
-          throw SupersededException.byAnotherGateway();
-        }
-      }
+    private OwnChain.Others othersAfter(Optional<Instant> head, int headKey) throws IOException {
+      var others = chain.after(head, headKey);
+      state.requireNotOvertaken();
+      return others;
     }
 
     boolean write() throws IOException {
@@ -165,8 +168,7 @@ final class BackupWriter {
       var lost = before.head().filter(_ -> head.isEmpty());
       var missing = head.isEmpty() ? lost : missingBefore(head.get());
       var headTime = head.map(StoredManifest::time).or(before::head);
-      var others = chain.after(headTime, head.map(StoredManifest::keyVersion).orElse(0));
-      requireNotOvertaken();
+      var others = othersAfter(headTime, head.map(StoredManifest::keyVersion).orElse(0));
       // A copy from before a rotation of the root key cannot read its successors.
       boolean isBehind =
           state.sent(plan).role() != Role.WRITER
@@ -198,7 +200,7 @@ final class BackupWriter {
         // Even an overtaken round must record a removed lock, because later rounds verify only the
         // locks of newer manifests.
         try (var verification =
-            new LockVerification(archive, unguardedState, plan, BackupState.Locks.NONE, now)) {
+            new LockVerification(archive, sharedState, plan, BackupState.Locks.NONE, now)) {
           verification.verifyNewest(head.get());
         }
       }
@@ -213,23 +215,32 @@ final class BackupWriter {
       if (!archive.isTier()) {
         state.setKeyVersion(plan, keyVersion);
       }
-      if (takesOver) {
-        state.save(plan, state.sent(plan).with(Role.WRITER, Optional.empty()));
-        state.endTakeOver(plan);
-      }
       var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
-      if (withheld.isPresent() && before.withheld().isPresent()) {
-        state.setEarlierLoss(plan, before.withheld().get());
-      }
-      state.save(
-          new BackupState.Written(
-              before.url(),
-              Optional.of(manifest.time()),
-              manifest.hasAllChanges() ? Optional.of(now) : before.completeUntil(),
-              manifest.unreadableCount(),
-              withheld.or(before::withheld),
-              Optional.empty()));
+      state.update(
+          current -> {
+            if (takesOver) {
+              current.setRole(plan, Role.WRITER, Optional.empty());
+              current.endTakeOver(plan);
+            }
+            saveResult(current, manifest, withheld);
+          });
       return manifests().hasMore();
+    }
+
+    private void saveResult(BackupState current, Manifest manifest, Optional<Instant> withheld)
+        throws IOException {
+      var last = current.written(plan);
+      if (withheld.isPresent() && last.withheld().isPresent()) {
+        current.setEarlierLoss(plan, last.withheld().get());
+      }
+      current.save(
+          new BackupState.Written(
+              last.url(),
+              Optional.of(manifest.time()),
+              manifest.hasAllChanges() ? Optional.of(now) : last.completeUntil(),
+              manifest.unreadableCount(),
+              withheld.or(last::withheld),
+              Optional.empty()));
     }
 
     /**
@@ -390,7 +401,7 @@ final class BackupWriter {
         throws IOException {
       var sent = state.sent(plan);
       var rival = others.newest().or(sent::rival);
-      state.save(plan, sent.with(Role.LEAVING, rival));
+      state.setRole(plan, Role.LEAVING, rival);
       // Without a head, the notice borrows the settings of a successor. The store may later
       // continue its notice, and must not vouch for what a replaced root key has forged.
       var successor =
@@ -412,7 +423,7 @@ final class BackupWriter {
                 ? notice.repeat(now, plan.lockedUntil(now))
                 : notice.writeEmpty(successor.get().manifest(), now, plan.lockedUntil(now));
       }
-      state.save(plan, state.sent(plan).with(Role.EXCLUDED, rival));
+      state.setRole(plan, Role.EXCLUDED, rival);
     }
 
     /** Returns true if an operator has decided against this store, so that no notice is needed. */
@@ -445,7 +456,7 @@ final class BackupWriter {
     private void noteRival(Optional<Instant> rival) throws IOException {
       var sent = state.sent(plan);
       if (rival.isPresent() && sent.rival().isEmpty()) {
-        state.save(plan, sent.with(Role.WRITER, rival));
+        state.setRole(plan, Role.WRITER, rival);
         // So the other writer learns of this store, and its manifest does not stay the newest.
         manifests().requireManifest();
       }
@@ -498,8 +509,7 @@ final class BackupWriter {
       var known =
           Stream.concat(next.previous().stream(), abandoned.stream())
               .max(Comparator.naturalOrder());
-      var others = chain.after(known, baseKey);
-      requireNotOvertaken();
+      var others = othersAfter(known, baseKey);
       if (!others.successors().isEmpty()) {
         throw new IOException("another writer has just continued the archive");
       }
@@ -512,12 +522,9 @@ final class BackupWriter {
 
     /** Records a manifest that this round is about to upload. */
     private void record(Manifest next, List<Instant> abandonedTips) throws IOException {
-      // The guard compares only times. Once this time is known, it would overlook a manifest that
-      // another gateway has recorded for the same time.
-      requireNotOvertaken();
+      chain.record(next, abandonedTips);
       knownManifests.add(next.time());
       next.previous().ifPresent(knownManifests::add);
-      chain.record(next, abandonedTips);
     }
 
     private Manifest writeChanges() throws IOException {

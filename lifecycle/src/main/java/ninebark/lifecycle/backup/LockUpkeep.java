@@ -139,7 +139,7 @@ final class LockUpkeep {
         state.setLocksEnd(plan, new BackupState.LocksEnd(locks.end().get(), locks.head()));
       }
       if (history.last().isPresent() && !history.last().get().locks().equals(locks)) {
-        state.save(history.last().get().with(locks));
+        state.saveLocks(plan, locks);
       }
       return locks;
     } catch (IOException refused) {

@@ -176,12 +176,16 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
    * @param abandoned the tips that it gives up, which a manifest of feature level 1 cannot name
    */
   void record(Manifest next, List<Instant> abandoned) throws IOException {
-    var sent = state.sent(plan);
+    state.update(
+        current ->
+            current.save(plan, added(current.sent(plan), current.head(plan), next, abandoned)));
+  }
+
+  private static BackupState.Sent added(
+      BackupState.Sent sent, Optional<Manifest.Link> head, Manifest next, List<Instant> abandoned) {
     var links = new ArrayList<>(last(sent.manifests()));
     // The recorded head and the predecessor stay, however many uploads fail.
-    state
-        .head(plan)
-        .filter(sent.manifests()::contains)
+    head.filter(sent.manifests()::contains)
         .filter(link -> !links.contains(link))
         .ifPresent(links::add);
     next.previousLink()
@@ -191,7 +195,7 @@ record OwnChain(Archive archive, BackupState state, BackupPlan plan, UUID store)
     links.add(next.link());
     links.sort(Comparator.comparing(Manifest.Link::time));
     var tips = Stream.concat(sent.abandoned().stream(), abandoned.stream()).distinct().toList();
-    state.save(plan, new BackupState.Sent(links, sent.role(), sent.rival(), last(tips)));
+    return new BackupState.Sent(links, sent.role(), sent.rival(), last(tips));
   }
 
   private static <T> List<T> last(List<T> all) {

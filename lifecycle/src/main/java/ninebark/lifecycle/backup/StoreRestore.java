@@ -184,10 +184,13 @@ final class StoreRestore {
 
   private void restoreRetention(Manifest manifest) throws IOException {
     var state = new BackupState(target.index(), target.cipher());
-    if (request.scope().bucket().isEmpty()
-        && manifest.keep().isPresent()
-        && state.keep().isEmpty()) {
-      state.save(new BackupState.Keep("", manifest.keep().get()));
+    if (request.scope().bucket().isEmpty() && manifest.keep().isPresent()) {
+      state.update(
+          current -> {
+            if (current.keep().isEmpty()) {
+              current.save(new BackupState.Keep("", manifest.keep().get()));
+            }
+          });
     }
   }
 

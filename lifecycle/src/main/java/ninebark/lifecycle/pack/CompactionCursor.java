@@ -2,10 +2,10 @@ package ninebark.lifecycle.pack;
 
 import java.io.IOException;
 import java.util.Optional;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.storagenode.StripeId;
 
 /**
@@ -56,7 +56,7 @@ final class CompactionCursor {
 
   void set(Optional<Position> next) throws IOException {
     if (!next.equals(get())) {
-      index.submit(new Command.SaveReport(new Report(NAME, next.map(Position::text).orElse(""))));
+      Reports.save(index, NAME, next.map(Position::text).orElse(""));
       position = next;
     }
   }

@@ -74,6 +74,10 @@ public record Tier(
     return stage == Stage.ACTIVE && !isPaused();
   }
 
+  Tier withSettings(TierAdmin.Settings next, Instant now) {
+    return new Tier(next, epoch, stage, confirmed, now);
+  }
+
   Tier withStage(Stage next, Instant now) {
     return new Tier(settings, epoch, next, confirmed, now);
   }

@@ -98,9 +98,7 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
       change(notRemoving(old.get()), settings, isLocal);
       return;
     }
-    require(
-        tiers.all().size() < MAX_TIERS,
-        "found " + MAX_TIERS + " tiers, which is the limit; see 'ninebark tier remove'");
+    requireRoom(tiers.all());
     try (var provider = tiers.providers.connect(Tier.access(settings))) {
       provider.createBucket();
       int epoch = FolderClaim.newestEpoch(provider);
@@ -115,12 +113,39 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
           isClaimed(provider, settings.name(), epoch),
           "%s: belongs to another tier or store. Choose another folder; or, if that store is lost, run 'ninebark recover store --key FILE --tier NAME=%s', and name its backup with --from"
               .formatted(settings.url(), settings.url()));
-      tiers.deleteReports(settings.name());
+
       // A folder that the index has forgotten may have the only copy of versions.
       boolean isNew = new Archive(provider, tiers.cipher).manifests().list().isEmpty();
       var now = tiers.clock.instant();
-      tiers.save(isNew ? Tier.empty(settings, epoch, now) : Tier.paused(settings, epoch, now));
+      var added = isNew ? Tier.empty(settings, epoch, now) : Tier.paused(settings, epoch, now);
+      tiers.update(
+          stored -> {
+            require(stored.find(added.name()).isEmpty(), changedMeanwhile(added.name()));
+            requireRoom(stored.all());
+            stored.deleteProgress(added.name());
+            stored.save(added);
+          });
     }
+  }
+
+  private static void requireRoom(List<Tier> all) throws IOException {
+    require(
+        all.size() < MAX_TIERS,
+        "found " + MAX_TIERS + " tiers, which is the limit; see 'ninebark tier remove'");
+  }
+
+  private static String changedMeanwhile(String name) {
+    return "tier %s: another command has changed it meanwhile; see 'ninebark tier list', and try again"
+        .formatted(name);
+  }
+
+  /** Returns the stored tier, if it still has the folder that a command has examined. */
+  private static Tier inSameFolder(Tiers.Stored stored, Tier examined) throws IOException {
+    var now = notRemoving(stored.require(examined.name()));
+    require(
+        now.epoch() == examined.epoch() && now.settings().url().equals(examined.settings().url()),
+        changedMeanwhile(now.name()));
+    return now;
   }
 
   private void change(Tier old, Settings settings, boolean isLocal) throws IOException {
@@ -131,15 +156,11 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
           isClaimed(provider, old.name(), old.epoch()),
           exists + ", and " + settings.url() + " does not have its data");
     }
-    // The provider may have taken long.
-    var now = notRemoving(tiers.require(old.name()));
-    tiers.save(
-        new Tier(
-            settings.or(now.settings()),
-            now.epoch(),
-            now.stage(),
-            now.confirmed(),
-            tiers.clock.instant()));
+    tiers.update(
+        stored -> {
+          var now = inSameFolder(stored, old);
+          stored.save(now.withSettings(settings.or(now.settings()), tiers.clock.instant()));
+        });
   }
 
   private boolean isClaimed(Provider provider, String name, int epoch) throws IOException {
@@ -161,33 +182,45 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
   @Override
   public void takeOver(String name, ProviderAccess access, Provider provider) throws IOException {
     tiers.refresh();
-    var old = tiers.find(name);
-    if (old.isPresent()) {
-      require(
-          notRemoving(old.get()).settings().url().equals(access.url()),
-          "tier %s: exists here at %s".formatted(name, old.get().access()));
-    }
+    requireAbsentOrAt(tiers.find(name), access);
     int epoch = FolderClaim.newestEpoch(provider);
     if (!isClaimed(provider, name, epoch)) {
       new FolderClaim(store, name, ++epoch).write(provider, tiers.cipher);
     }
     var settings = Settings.of(name, access.url(), access.accessKeyId(), access.secret());
-    tiers.save(
-        Tier.paused(
-            old.map(Tier::settings).map(settings::or).orElse(settings),
-            epoch,
-            tiers.clock.instant()));
+    int claimed = epoch;
+    tiers.update(
+        stored -> {
+          var old = stored.find(name);
+          requireAbsentOrAt(old, access);
+          stored.save(
+              Tier.paused(
+                  old.map(Tier::settings).map(settings::or).orElse(settings),
+                  claimed,
+                  tiers.clock.instant()));
+        });
+  }
+
+  private static void requireAbsentOrAt(Optional<Tier> tier, ProviderAccess access)
+      throws IOException {
+    if (tier.isPresent()) {
+      require(
+          notRemoving(tier.get()).settings().url().equals(access.url()),
+          "tier %s: exists here at %s".formatted(tier.get().name(), tier.get().access()));
+    }
   }
 
   @Override
   public void addOptions(String name, TierOptions saved) throws IOException {
-    var tier = tiers.require(name);
-    var settings = saved.addTo(tier.settings());
-    if (!settings.equals(tier.settings())) {
-      validateOptions(settings);
-      tiers.save(
-          new Tier(settings, tier.epoch(), tier.stage(), tier.confirmed(), tiers.clock.instant()));
-    }
+    tiers.update(
+        stored -> {
+          var tier = stored.require(name);
+          var settings = saved.addTo(tier.settings());
+          if (!settings.equals(tier.settings())) {
+            validateOptions(settings);
+            stored.save(tier.withSettings(settings, tiers.clock.instant()));
+          }
+        });
   }
 
   @Override
@@ -241,8 +274,11 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
 
   /** Sends no more data to a tier. Re-encoding then brings its data back. */
   public void drain(String name) throws IOException {
-    tiers.save(
-        notRemoving(tiers.require(name)).withStage(Tier.Stage.DRAINING, tiers.clock.instant()));
+    tiers.update(
+        stored ->
+            stored.save(
+                notRemoving(stored.require(name))
+                    .withStage(Tier.Stage.DRAINING, tiers.clock.instant())));
   }
 
   /** Ends a drain or a pause. The provider will lose the versions that this store lacks. */
@@ -251,10 +287,13 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     var tier = notRemoving(tiers.require(name));
     PartialBackup.requestTakeOver(tiers.index, tiers.cipher, name, tier.access());
     try (var provider = tiers.providers.connect(tier.access())) {
-      tiers.save(
-          tier.withStage(Tier.Stage.ACTIVE, tiers.clock.instant())
-              .confirm(
-                  TierFolder.newestTime(new Archive(provider, tiers.cipher, Optional.of(name)))));
+      var newest = TierFolder.newestTime(new Archive(provider, tiers.cipher, Optional.of(name)));
+      tiers.update(
+          stored ->
+              stored.save(
+                  inSameFolder(stored, tier)
+                      .withStage(Tier.Stage.ACTIVE, tiers.clock.instant())
+                      .confirm(newest)));
     }
   }
 
@@ -270,8 +309,14 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
         bytes == 0,
         "tier %s: has the only copy of %s. Delete those objects, or run 'ninebark tier drain %s'"
             .formatted(name, Amounts.bytes(bytes), name));
-    var removing = tiers.require(name).withStage(Tier.Stage.REMOVING, tiers.clock.instant());
-    tiers.save(keepsFolder ? removing.pause() : removing);
+    tiers.update(
+        stored -> {
+          var tier = stored.find(name);
+          if (tier.isPresent()) {
+            var removing = tier.get().withStage(Tier.Stage.REMOVING, tiers.clock.instant());
+            stored.save(keepsFolder ? removing.pause() : removing);
+          }
+        });
     try {
       for (var deadline = Deadline.after(REMOVAL_WAIT);
           tiers.find(name).isPresent() && deadline.left().isPositive();

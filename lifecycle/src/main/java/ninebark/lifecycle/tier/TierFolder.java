@@ -124,7 +124,8 @@ final class TierFolder implements AutoCloseable {
                 .isPresent());
   }
 
-  private boolean isUnchanged() throws IOException {
+  /** Ends the work at the provider after a command, which no condition of the index can do. */
+  private boolean mayUseFolder() throws IOException {
     return tiers.require(tier.name()).changed().equals(tier.changed()) && setup.mayWrite();
   }
 
@@ -149,7 +150,7 @@ final class TierFolder implements AutoCloseable {
    * upload would notice it. The copy then stops deleting, and both stores warn.
    */
   void watchDrain() throws IOException {
-    if (backup.hasOtherWriter() && !isConfirmed() && isUnchanged()) {
+    if (backup.hasOtherWriter() && !isConfirmed() && mayUseFolder()) {
       backup.leaveIfBehind(tiers.clock.instant());
     }
   }
@@ -175,31 +176,9 @@ final class TierFolder implements AutoCloseable {
     if (retry.left().isPositive()) {
       throw new IOException(DAMAGE);
     }
+    isCompared = isCompared || compare();
     if (!isCompared) {
-      var confirmed =
-          isConfirmed() ? Optional.of(newestTime(archive())) : Optional.<Instant>empty();
-      if (!isUnchanged()) {
-        return false;
-      }
-      if (confirmed.isEmpty()) {
-        // Before the pause, which ends all rounds: the writer that is ahead may be a mere copy.
-        backup.leaveIfBehind(tiers.clock.instant());
-        if (!isUnchanged()) {
-          return false;
-        }
-      }
-      // A needless write could overwrite a simultaneous command.
-      var head = TierStatus.progress(tiers, tier).head();
-      if (confirmed.isEmpty() || !(confirmed.equals(head) || confirmed.equals(tier.confirmed()))) {
-        tiers.save(confirmed.map(tier::confirm).orElseGet(tier::pause));
-      }
-      if (confirmed.isEmpty()) {
-        LOG.warn(
-            "tier {}: is newer than the index, and is paused; see 'ninebark tier list'",
-            tier.name());
-        return false;
-      }
-      isCompared = true;
+      return false;
     }
     memory.acquire();
     try {
@@ -207,13 +186,44 @@ final class TierFolder implements AutoCloseable {
       offload(writer);
       return writer.hasMore();
     } catch (SecondWriterException excluded) {
-      if (isUnchanged()) {
-        tiers.save(tiers.require(tier.name()).pause());
+      if (setup.mayWrite()) {
+        boolean _ = pause();
       }
       throw excluded;
     } finally {
       memory.release();
     }
+  }
+
+  /** Returns true if the index has caught up with the folder, and pauses the tier if it has not. */
+  private boolean compare() throws IOException {
+    if (isConfirmed()) {
+      var newest = newestTime(archive());
+      return setup.mayWrite()
+          && tiers.updateIfUnchanged(
+              tier,
+              stored -> {
+                var now = stored.require(tier.name());
+                if (!now.isPaused()) {
+                  stored.save(now.confirm(newest));
+                }
+              })
+          && tiers.find(tier.name()).filter(Tier::isWritable).isPresent();
+    }
+    if (mayUseFolder()) {
+      // Before the pause, which ends all rounds: the writer that is ahead may be a mere copy.
+      backup.leaveIfBehind(tiers.clock.instant());
+      if (setup.mayWrite() && pause()) {
+        LOG.warn(
+            "tier {}: is newer than the index, and is paused; see 'ninebark tier list'",
+            tier.name());
+      }
+    }
+    return false;
+  }
+
+  private boolean pause() throws IOException {
+    return tiers.updateIfUnchanged(tier, stored -> stored.save(tier.pause()));
   }
 
   private void offload(ManifestWriter writer) throws IOException {
@@ -242,12 +252,12 @@ final class TierFolder implements AutoCloseable {
 
               @Override
               public boolean mayMove() throws IOException {
-                if (!isAcknowledged && isUnchanged()) {
+                if (!isAcknowledged && mayUseFolder()) {
                   FolderClaim.requireNewest(provider, tier);
                   backup.acknowledge();
                   isAcknowledged = true;
                 }
-                return isAcknowledged && isUnchanged();
+                return isAcknowledged && mayUseFolder();
               }
 
               @Override
@@ -329,7 +339,7 @@ final class TierFolder implements AutoCloseable {
    */
   boolean empty() throws IOException {
     if (!tier.isPaused() && isDelayed() && !backup.hasOtherWriter()) {
-      if (!nextAnnouncement.left().isPositive() && isUnchanged()) {
+      if (!nextAnnouncement.left().isPositive() && mayUseFolder()) {
         backup.announce(tiers.clock.instant());
         nextAnnouncement = Deadline.after(ManifestWriter.IDLE_INTERVAL);
       }
@@ -394,7 +404,7 @@ final class TierFolder implements AutoCloseable {
   }
 
   private boolean delete(Provider.Listed object) throws IOException {
-    boolean mayDelete = isUnchanged();
+    boolean mayDelete = mayUseFolder();
     if (mayDelete && !provider.delete(object)) {
       throw new IOException(
           "%s: may not be deleted. To leave it: ninebark tier remove %s --keep-folder"

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import ninebark.lifecycle.backup.PartialBackup;
-import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.units.Amounts;
 
@@ -47,9 +47,7 @@ public record TierStatus(
   /** Stores the result of the last round, for all gateways. */
   static void saveFailure(Tiers tiers, Tier tier, Optional<String> reason) throws IOException {
     if (!failure(tiers, tier).equals(reason)) {
-      var _ =
-          tiers.index.submit(
-              new Command.SaveReport(new Report(failureRow(tier), reason.orElse(""))));
+      Reports.save(tiers.index, failureRow(tier), reason.orElse(""));
     }
   }
 

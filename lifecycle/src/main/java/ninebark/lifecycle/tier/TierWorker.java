@@ -150,8 +150,9 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
           TierStatus.saveFailure(tiers, folder.tier, Optional.empty());
           return setup.interval;
         }
-        if (tier.get().stage() == Tier.Stage.REMOVING && folder.empty()) {
-          tiers.delete(tier.get());
+        if (tier.get().stage() == Tier.Stage.REMOVING
+            && folder.empty()
+            && tiers.delete(tier.get())) {
           LOG.info("tier {}: removed", folder.tier.name());
         }
         // Whatever emptied a folder would delete new data too, so none may leave the disks.

@@ -14,11 +14,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.backup.PartialBackup;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectLock;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.storagenode.DataCipher;
@@ -94,37 +94,92 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
     return Collections.unmodifiableMap(byName);
   }
 
-  void save(Tier tier) throws IOException {
-    save(tier.name(), Base64.getEncoder().encodeToString(FORMAT.seal(cipher, tier)));
+  /** Reads and changes the stored tiers. It may run several times; see {@link Reports}. */
+  interface Update {
+    void apply(Stored stored) throws IOException;
   }
 
-  private void save(String name, String text) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(ROWS + name, text)));
+  /** The tiers in the index, as one atomic update sees them. */
+  final class Stored {
+    private final Reports reports;
+
+    private Stored(Reports reports) {
+      this.reports = reports;
+    }
+
+    List<Tier> all() throws IOException {
+      return withoutRemoved(decode(reports.list(ROWS)));
+    }
+
+    Optional<Tier> find(String name) throws IOException {
+      return all().stream().filter(tier -> tier.name().equals(name)).findFirst();
+    }
+
+    Tier require(String name) throws IOException {
+      return find(name).orElseThrow(() -> unknown(name));
+    }
+
+    void save(Tier tier) throws IOException {
+      reports.put(
+          ROWS + tier.name(), Base64.getEncoder().encodeToString(FORMAT.seal(cipher, tier)));
+    }
+
+    void deleteProgress(String name) throws IOException {
+      reports.deleteAll(PartialBackup.rows(name));
+    }
+  }
+
+  void update(Update update) throws IOException {
+    Reports.update(index, reports -> update.apply(new Stored(reports)));
     refresh();
   }
 
-  /** Forgets a tier. Its class stays if versions have it. */
-  void delete(Tier tier) throws IOException {
-    var name = tier.name();
-    if (TierUsage.count(index, List.of(name)).get(name).versionCount() > 0) {
-      save(tier.removed());
-    } else {
-      save(name, "");
-    }
-    deleteReports(name);
+  /**
+   * Applies a worker's update, unless a command has changed the tier since the worker read it.
+   * Returns false in that case.
+   */
+  boolean updateIfUnchanged(Tier seen, Update update) throws IOException {
+    boolean isApplied =
+        Reports.compute(
+            index,
+            reports -> {
+              var stored = new Stored(reports);
+              if (stored
+                  .find(seen.name())
+                  .filter(now -> now.changed().equals(seen.changed()))
+                  .isEmpty()) {
+                return false;
+              }
+              update.apply(stored);
+              return true;
+            });
+    refresh();
+    return isApplied;
   }
 
-  void deleteReports(String tier) throws IOException {
-    for (var row : index.query(new Query.ListReports(PartialBackup.rows(tier)))) {
-      var _ = index.submit(new Command.SaveReport(new Report(row.name(), "")));
-    }
+  /** Forgets a tier, or returns false if it has changed. Its class stays if versions have it. */
+  boolean delete(Tier tier) throws IOException {
+    var name = tier.name();
+    boolean hasVersions = TierUsage.count(index, List.of(name)).get(name).versionCount() > 0;
+    return updateIfUnchanged(
+        tier,
+        stored -> {
+          if (hasVersions) {
+            stored.save(tier.removed());
+          } else {
+            stored.reports.delete(ROWS + name);
+          }
+          stored.deleteProgress(name);
+        });
   }
 
   /** Returns the tiers that are not removed, by name. */
   public List<Tier> all() {
-    return known.byName.values().stream()
-        .filter(tier -> tier.stage() != Tier.Stage.REMOVED)
-        .toList();
+    return withoutRemoved(known.byName);
+  }
+
+  private static List<Tier> withoutRemoved(Map<String, Tier> byName) {
+    return byName.values().stream().filter(tier -> tier.stage() != Tier.Stage.REMOVED).toList();
   }
 
   public Optional<Tier> find(String name) {
@@ -135,9 +190,11 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
   /** Returns a tier as the index has it now. */
   Tier require(String name) throws IOException {
     refresh();
-    return find(name)
-        .orElseThrow(
-            () -> new IOException("unknown tier '" + name + "'; see 'ninebark tier list'"));
+    return find(name).orElseThrow(() -> unknown(name));
+  }
+
+  private static IOException unknown(String name) {
+    return new IOException("unknown tier '" + name + "'; see 'ninebark tier list'");
   }
 
   @Override

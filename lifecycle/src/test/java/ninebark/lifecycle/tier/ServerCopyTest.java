@@ -27,7 +27,7 @@ import ninebark.metadata.ETag;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
-import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
@@ -120,7 +120,7 @@ class ServerCopyTest {
     }
 
     void beginRemoval() throws IOException {
-      tiers.save(tiers.require(TIER).withStage(Tier.Stage.REMOVING, now));
+      tiers.update(stored -> stored.save(stored.require(TIER).withStage(Tier.Stage.REMOVING, now)));
     }
 
     List<String> problems() throws IOException {
@@ -209,7 +209,7 @@ class ServerCopyTest {
     assertThat(packs()).doesNotContainAnyElementsOf(needed);
 
     // A recovered index may not know the last check.
-    real.index.submit(new Command.SaveReport(new Report("tier/COLD/backup/checked", "")));
+    Reports.save(real.index, "tier/COLD/backup/checked", "");
     assertThat(real.startCopy().run(STEP).problemCount()).isZero();
   }
 

@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.scrubber.journal.CheckProgress;
 import ninebark.scrubber.journal.CheckTally.Count;
 import ninebark.scrubber.journal.JournalFormat;
@@ -66,9 +66,8 @@ final class SharedProgress {
     return Optional.empty();
   }
 
-  private Report report(String name, CheckProgress progress) {
-    return new Report(
-        name, clock.instant() + " " + JournalFormat.text(new JournalRecord.Checked(progress)));
+  private String text(CheckProgress progress) {
+    return clock.instant() + " " + JournalFormat.text(new JournalRecord.Checked(progress));
   }
 
   private static Instant savedAt(Report report) {
@@ -96,7 +95,7 @@ final class SharedProgress {
     try {
       long before = result().map(last -> last.tally().get(Count.LOST_STRIPES)).orElse(0L);
       if (finished.tally().get(Count.LOST_STRIPES) != before) {
-        index.submit(new Command.SaveReport(report(RESULT, finished)));
+        Reports.save(index, RESULT, text(finished));
       }
       return true;
     } catch (IOException failure) {
@@ -120,9 +119,7 @@ final class SharedProgress {
     known = now;
     isStored = true;
     try {
-      index.submit(
-          new Command.SaveReport(
-              progress.isDone() ? new Report(NAME, "") : report(NAME, progress)));
+      Reports.save(index, NAME, progress.isDone() ? "" : text(progress));
       isStored = !progress.isDone();
     } catch (IOException failure) {
       LOG.warn(

@@ -400,10 +400,7 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
     var pausedUntil = control.pausedUntil();
     sharing.lock();
     try {
-      var last = shared.get().readCommands();
-      var now = new SharedScrubState.Commands(requested.or(last::requested), pausedUntil);
-      shared.get().saveCommands(now);
-      commands = Optional.of(now);
+      commands = Optional.of(shared.get().saveCommands(requested, pausedUntil));
     } catch (IOException failure) {
       LOG.warn(
           "the command applies only to this gateway, because the index did not save it", failure);

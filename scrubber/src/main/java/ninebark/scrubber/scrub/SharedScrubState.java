@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.scrubber.journal.ScrubProgress;
 import ninebark.storagenode.record.RecordCodec;
 import org.slf4j.Logger;
@@ -78,23 +78,35 @@ public final class SharedScrubState {
             wanted.put(PROGRESS + node, encode(PROGRESS_CODEC, new NodeProgress(disks))));
     for (var row : wanted.entrySet()) {
       if (!row.getValue().equals(rows.get(row.getKey()))) {
-        var _ = index.submit(new Command.SaveReport(new Report(row.getKey(), row.getValue())));
+        Reports.save(index, row.getKey(), row.getValue());
         rows.put(row.getKey(), row.getValue());
       }
     }
   }
 
   Commands readCommands() throws IOException {
-    return index.query(new Query.ListReports(COMMANDS)).stream()
+    return commandsOf(index.query(new Query.ListReports(COMMANDS)));
+  }
+
+  private static Commands commandsOf(List<Report> reports) {
+    return reports.stream()
         .findFirst()
         .flatMap(report -> decode(COMMANDS_CODEC, report))
         .orElse(Commands.NONE);
   }
 
-  void saveCommands(Commands commands) throws IOException {
-    var _ =
-        index.submit(
-            new Command.SaveReport(new Report(COMMANDS, encode(COMMANDS_CODEC, commands))));
+  /** Saves a pause or its end, and a request if there is one. Returns the stored commands. */
+  Commands saveCommands(Optional<Instant> requested, Optional<Instant> pausedUntil)
+      throws IOException {
+    return Reports.compute(
+        index,
+        reports -> {
+          var next =
+              new Commands(
+                  requested.or(commandsOf(reports.list(COMMANDS))::requested), pausedUntil);
+          reports.put(COMMANDS, encode(COMMANDS_CODEC, next));
+          return next;
+        });
   }
 
   private static <T> String encode(RecordCodec<T> codec, T value) {

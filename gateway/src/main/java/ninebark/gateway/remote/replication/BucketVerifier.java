@@ -94,7 +94,7 @@ final class BucketVerifier implements RangeRepair.Listener {
       throws IOException, InterruptedException {
     var running = state.running().filter(run -> mayResume && run.cause().equals(cause));
     if (running.isEmpty()) {
-      state = state.doubted().save(index);
+      state = state.update(index, Verification::doubted);
       LOG.info("replication of bucket {} to {}: resyncing", bucket.name(), statuses.arn());
     }
     return step(running.isPresent() ? running.get() : begin(cause, NO_CUTOFF), isTimeUp);
@@ -128,16 +128,23 @@ final class BucketVerifier implements RangeRepair.Listener {
             missingCount,
             List.copyOf(missing));
     if (reached.isPresent()) {
-      state = state.with(next).save(index);
+      state = state.update(index, stored -> stored.with(next));
       return false;
     }
     // Versions that have failed in the change feed meanwhile may be behind the comparison.
     failedCount.set(missingCount + Math.max(0, failedCount.sum() - run.failedBefore()));
     var site = target.probe();
-    var finished = state.finished(next);
-    // A target that was restarted meanwhile may have lost what was compared before.
     state =
-        (finished.predates(site.started(), site.now()) ? finished.doubted() : finished).save(index);
+        state.update(
+            index,
+            stored -> {
+              var finished = stored.finished(next);
+              // A target that was restarted or doubted meanwhile may have lost what was compared.
+              return finished.predates(site.started(), site.now())
+                      || (stored.isDoubted() && !state.isDoubted())
+                  ? finished.doubted()
+                  : finished;
+            });
     return true;
   }
 
@@ -194,7 +201,7 @@ final class BucketVerifier implements RangeRepair.Listener {
           "replication of bucket {} to {}: the target has lost versions; they are sent again",
           bucket.name(),
           statuses.arn());
-      state = state.doubted().save(index);
+      state = state.update(index, Verification::doubted);
     }
   }
 

@@ -247,7 +247,9 @@ public final class Replication implements Consumers {
       return;
     }
     try {
-      var _ = Verification.read(index, pair.bucket(), pair.target().arn()).doubted().save(index);
+      var _ =
+          Verification.read(index, pair.bucket(), pair.target().arn())
+              .update(index, Verification::doubted);
     } finally {
       turn.unlock();
     }

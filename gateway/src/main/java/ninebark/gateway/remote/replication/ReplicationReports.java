@@ -14,10 +14,9 @@ import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.BucketId;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -101,7 +100,7 @@ public final class ReplicationReports implements Worker.Owner, AutoCloseable {
     }
     var state = state();
     if (!state.equals(saved)) {
-      var _ = index.submit(new Command.SaveReport(new Report(NAME, AdminJson.write(state))));
+      Reports.save(index, NAME, AdminJson.write(state));
     }
     return INTERVAL;
   }

@@ -6,14 +6,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.gateway.services.sites.MissingVersion;
 import ninebark.metadata.Bucket;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 
 /**
  * The state of the comparisons of a bucket with one target. It is kept in the index, so that a
@@ -97,13 +97,21 @@ public record Verification(
         .toList();
   }
 
-  Verification save(Index index) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(REPORT + id, AdminJson.write(this))));
-    return this;
+  /** Changes the stored state, which another worker may have changed since this was read. */
+  Verification update(Index index, UnaryOperator<Verification> change) throws IOException {
+    return Reports.compute(
+        index,
+        reports -> {
+          var stored =
+              reports.get(REPORT + id).map(text -> AdminJson.read(text, Verification.class));
+          var next = change.apply(stored.orElse(this));
+          reports.put(REPORT + id, AdminJson.write(next));
+          return next;
+        });
   }
 
   void forget(Index index) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(REPORT + id, "")));
+    Reports.save(index, REPORT + id, "");
   }
 
   /** Returns the state of a target that may have lost versions. */

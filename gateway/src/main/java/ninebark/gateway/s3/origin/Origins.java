@@ -16,6 +16,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.DocumentUpdate;
 import ninebark.metadata.Index;
 import ninebark.metadata.ObjectInfo;
 import ninebark.metadata.ObjectKey;
@@ -122,18 +123,19 @@ public final class Origins {
           index.query(new Query.ListBucketsWithDocument(DocumentName.ORIGIN, after, BUCKETS_PAGE));
       for (var bucket : page) {
         after = Optional.of(bucket.id());
-        var text = index.query(new Query.ReadDocument(bucket.id(), DocumentName.ORIGIN));
-        if (text.isPresent()) {
-          var origin = Origin.parse(text.get());
-          var sealed = secrets.sealAgain(SecretBox.Purpose.ORIGIN_KEY, origin.sealedSecret());
-          if (sealed.isPresent()) {
-            var changed = origin.withSecret(sealed.get()).text();
-            var _ =
-                index.submit(new Command.PutDocument(bucket.id(), DocumentName.ORIGIN, changed));
-          }
-        }
+        boolean _ =
+            DocumentUpdate.apply(
+                index, bucket, DocumentName.ORIGIN, stored -> stored.map(this::sealedAgain));
       }
     } while (page.size() == BUCKETS_PAGE);
+  }
+
+  private String sealedAgain(String text) {
+    var origin = Origin.parse(text);
+    return secrets
+        .sealAgain(SecretBox.Purpose.ORIGIN_KEY, origin.sealedSecret())
+        .map(secret -> origin.withSecret(secret).text())
+        .orElse(text);
   }
 
   /** Returns the address of a bucket's origin; empty if it has none. */

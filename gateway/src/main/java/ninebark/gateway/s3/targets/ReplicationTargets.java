@@ -15,11 +15,10 @@ import ninebark.gateway.http.xml.XmlWriter;
 import ninebark.gateway.protocol.document.ReplicationDocument;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
-import ninebark.metadata.Command;
 import ninebark.metadata.DocumentName;
+import ninebark.metadata.DocumentUpdate;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.metadata.Reply;
 import ninebark.storagenode.failure.Failures;
 
 /**
@@ -78,7 +77,10 @@ public final class ReplicationTargets {
 
   /** Returns the targets of a bucket. */
   public List<ReplicationTarget> of(BucketId bucket) throws IOException {
-    var text = index.query(new Query.ReadDocument(bucket, DOCUMENT));
+    return parse(index.query(new Query.ReadDocument(bucket, DOCUMENT)));
+  }
+
+  private List<ReplicationTarget> parse(Optional<String> text) throws IOException {
     var targets = new ArrayList<ReplicationTarget>();
     if (text.isPresent()) {
       var root = XmlReader.read(text.get().getBytes(StandardCharsets.UTF_8)).expect(ROOT);
@@ -123,14 +125,34 @@ public final class ReplicationTargets {
       throw S3Error.INVALID_REQUEST.because(
           "Objects cannot be copied to %s: %s".formatted(target.arn(), Failures.describe(useless)));
     }
-    var targets = of(bucket.id());
-    targets.removeIf(other -> other.arn().equals(target.arn()));
-    targets.add(target);
-    write(bucket.id(), targets);
+    update(
+        bucket,
+        stored -> {
+          var targets = parse(stored);
+          targets.removeIf(other -> other.arn().equals(target.arn()));
+          targets.add(target);
+          return format(targets);
+        });
   }
 
   /** Removes a target that no rule names. */
   public void remove(Bucket bucket, String arn) throws IOException {
+    update(
+        bucket,
+        stored -> {
+          requireUnused(bucket, arn);
+          return format(
+              parse(stored).stream().filter(target -> !target.arn().equals(arn)).toList());
+        });
+  }
+
+  private void update(Bucket bucket, DocumentUpdate update) throws IOException {
+    if (!DocumentUpdate.apply(index, bucket, DOCUMENT, update)) {
+      throw S3Error.NO_SUCH_BUCKET.exception();
+    }
+  }
+
+  private void requireUnused(Bucket bucket, String arn) throws IOException {
     var rules = index.query(new Query.ReadDocument(bucket.id(), DocumentName.REPLICATION));
     if (rules.map(ReplicationDocument.KIND.parser()).stream()
         .flatMap(document -> document.rules().stream())
@@ -138,9 +160,6 @@ public final class ReplicationTargets {
       throw S3Error.INVALID_REQUEST.because(
           "A replication rule copies objects to this target. Please remove the rule first.");
     }
-    var targets = of(bucket.id());
-    targets.removeIf(target -> target.arn().equals(arn));
-    write(bucket.id(), targets);
   }
 
   /** Encrypts the access keys of all targets under the newest version of the root key. */
@@ -151,12 +170,15 @@ public final class ReplicationTargets {
       page = index.query(new Query.ListBucketsWithDocument(DOCUMENT, after, BUCKETS_PAGE));
       for (var bucket : page) {
         after = Optional.of(bucket.id());
-        write(bucket.id(), of(bucket.id()));
+        boolean _ = DocumentUpdate.apply(index, bucket, DOCUMENT, stored -> format(parse(stored)));
       }
     } while (page.size() == BUCKETS_PAGE);
   }
 
-  private void write(BucketId bucket, List<ReplicationTarget> targets) throws IOException {
+  private Optional<String> format(List<ReplicationTarget> targets) {
+    if (targets.isEmpty()) {
+      return Optional.empty();
+    }
     var xml = XmlWriter.plain(1024).open(ROOT);
     for (var target : targets) {
       xml.open("Target")
@@ -171,14 +193,6 @@ public final class ReplicationTargets {
 
       xml.close("Target");
     }
-    var text = new String(xml.close(ROOT).bytes(), StandardCharsets.UTF_8);
-    var reply =
-        index.submit(
-            targets.isEmpty()
-                ? new Command.DeleteDocument(bucket, DOCUMENT)
-                : new Command.PutDocument(bucket, DOCUMENT, text));
-    if (!(reply instanceof Reply.ChangeBucket.Changed)) {
-      throw S3Error.NO_SUCH_BUCKET.exception();
-    }
+    return Optional.of(new String(xml.close(ROOT).bytes(), StandardCharsets.UTF_8));
   }
 }

@@ -6,10 +6,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.gateway.services.admin.AdminJson;
-import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.metadata.Report;
+import ninebark.metadata.Reports;
 
 /**
  * Report of another site that replicates its changes to this site. After its loss, it says what may
@@ -57,11 +56,11 @@ public record Arrival(String site, String address, Instant received, State state
   }
 
   public void save(Index index) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(REPORT + site, AdminJson.write(this))));
+    Reports.save(index, REPORT + site, AdminJson.write(this));
   }
 
   /** Removes the report of a site that no longer replicates to this store. */
   public static void forget(Index index, String site) throws IOException {
-    var _ = index.submit(new Command.SaveReport(new Report(REPORT + site, "")));
+    Reports.save(index, REPORT + site, "");
   }
 }
