@@ -44,8 +44,10 @@ import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.metadata.AccountId;
+import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.StoreClock;
+import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.fixture.SplitIndex;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.metadata.fixture.StandaloneIndex;
@@ -96,13 +98,15 @@ public final class TestStore implements AutoCloseable {
 
   final InstantSource clock = () -> Instant.now().plus(clockOffset);
 
-  private TestStore(int port, UnaryOperator<GatewayConfig> change) throws IOException {
+  private TestStore(int port, int featureLevel, UnaryOperator<GatewayConfig> change)
+      throws IOException {
     this.folder = Files.createTempDirectory("ninebark-gateway");
     this.memory = new RocksMemory(32 << 20, 32 << 20);
     this.index =
         IS_SPLIT
             ? new SplitIndex(folder, memory)
-            : StandaloneIndex.open(folder, IndexLimits.DEFAULT, memory, registry);
+            : StandaloneIndex.openWithoutUpgrade(folder, IndexLimits.DEFAULT, memory, registry);
+    var _ = index.submit(new Command.RaiseFeatureLevel(featureLevel));
     this.gateway = gateway(port, change.apply(GatewayConfig.DEFAULT), index, registry);
   }
 
@@ -238,7 +242,7 @@ public final class TestStore implements AutoCloseable {
 
   public static TestStore start(UnaryOperator<GatewayConfig> change) {
     try {
-      return new TestStore(0, change);
+      return new TestStore(0, MemoryRows.NEWEST_LEVEL, change);
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }
@@ -312,9 +316,16 @@ public final class TestStore implements AutoCloseable {
     }
   }
 
+  /** Starts a store whose upgrade from an older release is not finished. */
+  public static TestStore startAtLevel(int featureLevel) throws IOException {
+    return new TestStore(0, featureLevel, UnaryOperator.identity());
+  }
+
   /** Serves until killed, for manual tests. The first argument is the port. */
   public static void main(String[] arguments) throws Exception {
-    try (var store = new TestStore(Integer.parseInt(arguments[0]), UnaryOperator.identity())) {
+    try (var store =
+        new TestStore(
+            Integer.parseInt(arguments[0]), MemoryRows.NEWEST_LEVEL, UnaryOperator.identity())) {
       System.out.println("listening on " + store.endpoint());
       Thread.currentThread().join();
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CurrentClusterMapTest {
-  private final MemoryIndex rows = new MemoryIndex();
+  private final MemoryIndex rows = MemoryIndex.atLevel(1);
   private final List<Integer> commandBytes = new ArrayList<>();
   private int wholeMapsRead;
   private long serial;

@@ -16,10 +16,6 @@ class ReportsTest {
   private final MemoryIndex index = new MemoryIndex();
   private final RacingIndex racing = new RacingIndex(index);
 
-  ReportsTest() {
-    index.submit(new Command.RaiseFeatureLevel(Reports.LEVEL));
-  }
-
   private static void increment(Reports reports) throws IOException {
     reports.put("count", "" + (Integer.parseInt(reports.get("count").orElse("0")) + 1));
   }
@@ -101,14 +97,25 @@ class ReportsTest {
   @Test
   void an_unfinished_upgrade_gets_only_commands_that_the_previous_release_knows()
       throws IOException {
-    var old = new MemoryIndex();
-    old.submit(new Command.RaiseFeatureLevel(2));
+    var old = MemoryIndex.atLevel(2);
     var watched = new RacingIndex(old);
     Reports.update(watched, ReportsTest::increment);
     Reports.update(watched, ReportsTest::increment);
 
     assertThat(watched.commands()).hasOnlyElementsOfType(Command.SaveReport.class);
     assertThat(rows(old)).containsExactly("count=2");
+  }
+
+  @Test
+  void the_release_of_a_hold_leaves_a_hold_that_is_placed_meanwhile() throws IOException {
+    var hold = new RestoreHold(index);
+    hold.place(RestoreHold.Scope.BUCKETS);
+    racing.beforeNextCommand(() -> hold.placeForLostWrites("replica"));
+
+    assertThatIOException().isThrownBy(new RestoreHold(racing)::release);
+    assertThat(hold.state().lostWrites()).containsExactly("replica");
+    hold.release();
+    assertThat(hold.state().scope()).isEmpty();
   }
 
   @Test

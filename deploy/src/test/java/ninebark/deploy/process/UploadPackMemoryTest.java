@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class UploadPackMemoryTest {
   @Test
   void uploads_fill_no_packs_while_release_0_1_0_can_return() {
-    var index = new MemoryIndex();
+    var index = MemoryIndex.atLevel(1);
     var memory = new UploadPackMemory(index, 1 << 30);
     assertThat(memory.getAsLong()).isZero();
 

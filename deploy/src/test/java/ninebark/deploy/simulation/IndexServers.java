@@ -17,6 +17,7 @@ import ninebark.metadata.raft.SimulatedIndexClient;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.record.Since;
 
 /** The servers of an index. Each has a replica of all its partitions. */
 final class IndexServers {
@@ -52,7 +53,7 @@ final class IndexServers {
     this.network = network;
     this.fault = fault;
     scheduler = network.scheduler();
-    add(FIRST, hosts, new MemoryRows());
+    add(FIRST, hosts, new MemoryRows(Since.FIRST));
   }
 
   private void add(UUID group, List<Network.Host> hosts, MemoryRows rows) {

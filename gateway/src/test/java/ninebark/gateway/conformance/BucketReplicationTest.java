@@ -55,7 +55,11 @@ class BucketReplicationTest {
 
   @BeforeEach
   void open() throws IOException {
-    store = TestStore.start();
+    open(TestStore.start());
+  }
+
+  private void open(TestStore started) throws IOException {
+    store = started;
     http = SignedHttp.root(store);
     http.put(BUCKET, "");
     arn = addTarget("other");
@@ -233,8 +237,10 @@ class BucketReplicationTest {
   }
 
   @Test
-  @OneServerOnly("only this index begins at the feature level of release 0.1.0")
-  void a_rule_with_metrics_waits_for_the_end_of_an_upgrade() {
+  @OneServerOnly("a new index on servers has the newest feature level")
+  void a_rule_with_metrics_waits_for_the_end_of_an_upgrade() throws IOException {
+    store.close();
+    open(TestStore.startAtLevel(2));
     http.put(BUCKET + "?versioning", ENABLED);
     var setting =
         rules(arn, "").replace("</Bucket>", "</Bucket><Metrics><Status>Enabled</Status></Metrics>");
@@ -247,7 +253,7 @@ class BucketReplicationTest {
 
   @Test
   void metrics_and_time_control_come_back_as_they_were_put() throws IOException {
-    var _ = store.index.finishUpgrade();
+
     http.put(BUCKET + "?versioning", ENABLED);
     for (var name : List.of("Metrics", "ReplicationTime")) {
       var setting =

@@ -11,7 +11,6 @@ import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.protocol.request.S3Operation;
-import ninebark.metadata.Command;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -50,7 +49,6 @@ class EncryptionTest {
                     config,
                     "http",
                     Changed.with(config.http(), "trustedProxies", List.of("127.0.0.1"))));
-    store.index.submit(new Command.RaiseFeatureLevel(3));
     http = SignedHttp.root(store);
     http.put("/encrypted", "");
   }

@@ -13,7 +13,6 @@ import ninebark.gateway.TestStore;
 import ninebark.gateway.http.message.PercentCoding;
 import ninebark.gateway.http.xml.XmlElement;
 import ninebark.gateway.protocol.request.S3Operation;
-import ninebark.metadata.Command;
 import ninebark.metadata.Versioning;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,7 +45,7 @@ class MultipartTest {
   @BeforeAll
   static void open() throws IOException {
     store = TestStore.start();
-    store.index.submit(new Command.RaiseFeatureLevel(3));
+
     http = SignedHttp.root(store);
     TestBuckets.make(http, "parts");
     TestBuckets.make(http, "uploads");
@@ -827,8 +826,8 @@ class MultipartTest {
   @OneServerOnly("a new index on servers has the newest feature level")
   void headers_that_older_gateways_would_ignore_wait_for_the_end_of_the_upgrade()
       throws IOException {
-    try (var upgrading = TestStore.start()) {
-      upgrading.index.submit(new Command.RaiseFeatureLevel(2));
+    try (var upgrading = TestStore.startAtLevel(2)) {
+
       var client = SignedHttp.root(upgrading);
       TestBuckets.make(client, "early");
       for (var header :

@@ -1,5 +1,6 @@
 package ninebark.lifecycle.archive;
 
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -33,6 +34,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.UploadId;
 import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.metadata.fixture.MemoryRows;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.RootKeys;
@@ -58,7 +60,7 @@ class LargeArchiveTest {
   private final DataCipher cipher = new DataCipher(new byte[RootKeys.KEY_BYTES]);
   private final MemoryProvider provider = new MemoryProvider();
   private final MemoryStripes stripes = new MemoryStripes(STRIPE_BYTES);
-  private final MemoryIndex index = new MemoryIndex(() -> now);
+  private final MemoryIndex index = new MemoryIndex(() -> now, new MemoryRows(1));
   private final Random random = new Random(1);
   private BucketId bucket;
   private ManifestWriter writer;
@@ -82,7 +84,7 @@ class LargeArchiveTest {
   }
 
   private void upgrade() {
-    index.submit(new Command.RaiseFeatureLevel(2));
+    index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
   }
 
   private Manifest round() throws IOException {

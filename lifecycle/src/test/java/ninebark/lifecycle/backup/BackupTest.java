@@ -91,7 +91,6 @@ class BackupTest {
 
   private RestoreTarget newStore() {
     var index = new MemoryIndex(() -> now);
-    index.submit(new Command.RaiseFeatureLevel(2));
     return new RestoreTarget(
         index,
         stripes,

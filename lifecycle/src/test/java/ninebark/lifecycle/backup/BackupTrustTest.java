@@ -2,6 +2,7 @@ package ninebark.lifecycle.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Comparator.comparing;
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -106,7 +107,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void planted_versions_in_any_position_hide_nothing_and_the_originals_stay_locked(int level)
       throws Exception {
     var store = store(level);
@@ -141,7 +142,7 @@ class BackupTrustTest {
   @Test
   void a_planted_manifest_name_does_not_fail_a_restore_but_a_root_key_that_is_too_old_does()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     provider.objects.put(
         ArchiveFormat.name(store.now.plusSeconds(5)) + "-" + "0".repeat(32), new byte[1]);
@@ -155,7 +156,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_copy_that_is_behind_stops_and_both_stores_and_the_restore_say_so(int level)
       throws Exception {
     var real = store(level);
@@ -187,13 +188,13 @@ class BackupTrustTest {
     real.takeOver();
     assertClean(real.check());
     assertThat(real.status()).isEmpty();
-    if (level == 2) {
+    if (level > 1) {
       assertRestored(real);
     }
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_copy_that_writes_first_is_excluded_by_a_take_over_of_the_real_store(int level)
       throws Exception {
     var real = store(level);
@@ -216,7 +217,7 @@ class BackupTrustTest {
     copy.now = real.now;
     assertThatThrownBy(copy::backUp).isInstanceOf(SecondWriterException.class);
     assertThat(contentsAt(real, real.backUp())).isEqualTo(real.contents());
-    if (level == 2) {
+    if (level > 1) {
       assertRestored(real);
     }
   }
@@ -225,7 +226,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_notice_stops_the_pruning_of_a_copy_for_longer_than_the_retention(boolean hasRetried)
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var copy = real.copy(provider);
     var needed = Set.copyOf(provider.objects.keySet());
@@ -254,7 +255,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_malformed_manifest_under_a_replaced_root_key_ends_neither_the_check_nor_the_locks(
       int level) throws Exception {
     var store = store(level);
@@ -299,7 +300,7 @@ class BackupTrustTest {
 
   @Test
   void a_key_file_from_before_a_rotation_restores_no_forgery_without_asking() throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var forger = real.copy(provider);
     var withOldKey = real.successor();
@@ -318,7 +319,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_replaced_root_key_cannot_hide_its_end_from_an_old_key_file(boolean usesWrongLink)
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var end = real.backUp().plusMillis(1);
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -349,7 +350,7 @@ class BackupTrustTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void a_later_manifest_from_another_folder_makes_a_restore_ask(boolean fillsGap) throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var otherFolder = new MemoryProvider();
     var ahead = real.copy(otherFolder);
     ahead.now = real.now.plus(Duration.ofDays(400));
@@ -373,7 +374,7 @@ class BackupTrustTest {
   @Test
   void a_lost_manifest_makes_a_restore_ask_until_a_take_over_and_is_no_second_writer()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var first = store.backUp();
     store.put("ledger", "second");
     var lost = store.backUp();
@@ -393,7 +394,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void pruning_waits_for_the_locks_of_a_longer_retention_but_not_for_those_of_an_intruder(
       boolean isIntruder) throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var keep = isIntruder ? SmallStore.KEEP : Duration.ofDays(100);
     store.plan = new BackupPlan(store.plan.access(), keep, true, store.now);
     store.state.save(store.plan);
@@ -414,7 +415,7 @@ class BackupTrustTest {
   @Test
   void a_forged_end_of_the_key_does_not_deceive_an_old_key_file_that_asks_for_a_moment()
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var elsewhere = new MemoryProvider();
     elsewhere.objects.putAll(provider.objects);
@@ -449,7 +450,7 @@ class BackupTrustTest {
   @Test
   void a_folder_from_before_a_rotation_is_not_replaced_by_a_folder_of_the_newer_key()
       throws Exception {
-    var old = store(2);
+    var old = store(NEWEST_LEVEL);
     var otherFolder = new MemoryProvider();
     var later = old.copy(otherFolder);
     old.backUp();
@@ -463,7 +464,7 @@ class BackupTrustTest {
   @Test
   void a_later_folder_that_includes_the_rotation_does_not_replace_an_earlier_folder()
       throws Exception {
-    var old = store(2);
+    var old = store(NEWEST_LEVEL);
     var otherFolder = new MemoryProvider();
     var later = old.copy(otherFolder);
     old.backUp();
@@ -483,7 +484,7 @@ class BackupTrustTest {
 
   @Test
   void a_chain_that_a_copy_has_continued_in_another_folder_makes_a_restore_ask() throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var newest = real.backUp();
     var mirror = new MemoryProvider();
     mirror.objects.putAll(provider.objects);
@@ -501,7 +502,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_take_over_trusts_no_pack_from_another_folder_until_a_check_has_locked_and_read_it(
       int level) throws Exception {
     var store = store(level);
@@ -534,7 +535,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_check_locks_the_manifests_that_arrived_without_a_lock(boolean isMoved) throws Exception {
     var first = isMoved ? new MemoryProvider() : provider;
-    var before = store(2).copy(first);
+    var before = store(NEWEST_LEVEL).copy(first);
     before.backUp();
     before.put("ledger", "second");
     before.backUp();
@@ -565,7 +566,7 @@ class BackupTrustTest {
   }
 
   private SmallStore lockedStore() throws IOException {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -587,7 +588,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_check_notices_a_removed_or_shortened_lock_and_sets_it_again(int level) throws Exception {
     var sound = lockedStoreWithHistory(level);
     var earlier = sound.backUp();
@@ -618,7 +619,7 @@ class BackupTrustTest {
   @Test
   void a_check_notices_the_removed_lock_of_a_pack_that_only_earlier_restore_points_need()
       throws Exception {
-    var store = lockedStoreWithHistory(2);
+    var store = lockedStoreWithHistory(NEWEST_LEVEL);
     store.delete("large", store.versionIds().getFirst());
     store.backUp();
     store.now = store.now.plus(Duration.ofHours(2));
@@ -667,7 +668,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void downtime_a_corrected_clock_and_other_retentions_do_not_count_as_removed_locks(int level)
       throws Exception {
     var store = lockedStoreWithHistory(level);
@@ -767,7 +768,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void the_status_warns_if_the_locks_of_a_shortened_retention_have_run_out(boolean isReplaced)
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(100), true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -816,7 +817,7 @@ class BackupTrustTest {
   @Test
   void the_locks_are_extended_during_a_first_upload_that_takes_longer_than_they_last()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     var head = Optional.of(store.backUp());
     store.state.save(
@@ -895,7 +896,7 @@ class BackupTrustTest {
   @Test
   void a_large_backup_verifies_some_locks_each_day_and_all_before_their_extension()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(30), true, store.now);
     for (int count = 0; count < 40; count++) {
       store.put("key " + count, "text");
@@ -968,7 +969,7 @@ class BackupTrustTest {
 
   @Test
   void the_status_warns_if_the_locks_have_run_out_before_the_first_check() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
 
@@ -1117,7 +1118,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_listing_that_skips_the_newest_manifest_restores_no_older_one_without_asking(int level)
       throws Exception {
     var store = store(level);
@@ -1187,7 +1188,7 @@ class BackupTrustTest {
 
   @Test
   void a_forged_record_cannot_fill_the_heap_with_tiny_elements() throws Exception {
-    var cipher = store(2).cipher;
+    var cipher = store(NEWEST_LEVEL).cipher;
     var format = new ArchiveFormat<List<String>>("test", RecordCodec.of(List.class, String.class));
     var usual = Collections.nCopies(100, "eight by");
     var tiny = format.seal(cipher, Collections.nCopies(900, ""));
@@ -1234,7 +1235,7 @@ class BackupTrustTest {
 
   @Test
   void a_late_check_also_locks_the_packs_that_only_earlier_restore_points_need() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), Duration.ofDays(100), true, store.now);
     store.backUp();
     assertClean(store.check());
@@ -1329,7 +1330,7 @@ class BackupTrustTest {
    */
   private SmallStore storeAfterMove() throws IOException {
     var first = new MemoryProvider();
-    var before = store(2).copy(first);
+    var before = store(NEWEST_LEVEL).copy(first);
     before.put("large", "x".repeat(10_000));
     for (int step = 0; step < 6; step++) {
       before.backUp();
@@ -1392,7 +1393,7 @@ class BackupTrustTest {
   @ParameterizedTest
   @ValueSource(strings = {ArchiveFormat.MANIFESTS, ArchiveFormat.PACKS})
   void the_locks_are_extended_whatever_read_ends_a_check(String folder) throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     var first = Set.copyOf(provider.objects.keySet());
@@ -1417,7 +1418,7 @@ class BackupTrustTest {
 
   @Test
   void a_chosen_restore_point_is_not_silently_taken_from_the_forger_of_its_twin() throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var elsewhere = new MemoryProvider();
     var forger = real.copy(elsewhere);
     var time = real.backUp();
@@ -1433,7 +1434,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void each_manifest_of_a_name_can_be_chosen_if_the_newest_root_key_has_written_nothing(int level)
       throws Exception {
     var real = store(level);
@@ -1474,7 +1475,7 @@ class BackupTrustTest {
   @Test
   void the_list_of_restore_points_has_those_that_a_later_replaced_key_keeps_from_the_question()
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var first = real.backUp();
     real.put("ledger", "second");
     var last = real.backUp();
@@ -1498,7 +1499,7 @@ class BackupTrustTest {
   @Test
   void a_check_after_a_rotation_reads_the_old_packs_no_more_often_for_further_restore_points()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     var first = Set.copyOf(provider.objects.tailMap(ArchiveFormat.PACKS).keySet());
     store.keys.add(SECOND_KEY);
@@ -1523,7 +1524,7 @@ class BackupTrustTest {
 
   @Test
   void names_under_a_replaced_root_key_do_not_keep_the_new_key_from_writing() throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var head = real.backUp();
     for (int millis = 1; millis <= 40; millis++) {
       provider.objects.put(
@@ -1539,7 +1540,7 @@ class BackupTrustTest {
   @ValueSource(longs = {(1L << 44) - 1, 99_999_999_999_999L})
   void a_forged_successor_with_the_last_valid_name_hides_no_later_pack_or_manifest(long millis)
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var forger = real.copy(provider);
     real.keys.add(RootKeys.Version.random());
@@ -1555,7 +1556,7 @@ class BackupTrustTest {
 
   @Test
   void the_newest_restore_point_stays_locked_while_the_store_cannot_write() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.backUp();
     for (int day = 0; day < 20; day++) {
@@ -1571,7 +1572,7 @@ class BackupTrustTest {
   @Test
   void a_tier_that_was_rolled_back_to_its_previous_owner_is_named_and_returns_nothing()
       throws Exception {
-    var first = store(2);
+    var first = store(NEWEST_LEVEL);
     var tier = new MemoryProvider();
     first.identities.add(Map.of("user leaver", "secret"));
     first.writeTier(tier);
@@ -1610,7 +1611,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void the_ids_of_buckets_and_no_clock_show_whether_a_tier_has_a_deleted_bucket(boolean isDeleted)
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var tier = new MemoryProvider();
     var corrected = store.backUp();
     store.index.submit(new Command.CreateBucket(new BucketName("last"), SmallStore.OWNER, "here"));
@@ -1632,7 +1633,7 @@ class BackupTrustTest {
   void an_old_key_file_does_not_make_a_store_trust_a_key_that_it_has_replaced() throws Exception {
     var secret = new byte[32];
     var store =
-        SmallStore.empty(provider, List.of(new RootKeys.Version(secret)), 2)
+        SmallStore.empty(provider, List.of(new RootKeys.Version(secret)), NEWEST_LEVEL)
             .withBucket(Versioning.ENABLED);
     store.backUp();
     var forger = store.copy(provider);
@@ -1648,7 +1649,7 @@ class BackupTrustTest {
 
   @Test
   void a_tier_that_was_rolled_back_returns_no_deleted_user() throws Exception {
-    var store = SmallStore.empty(provider, FIRST_KEY, 2);
+    var store = SmallStore.empty(provider, FIRST_KEY, NEWEST_LEVEL);
     var tier = new MemoryProvider();
     store.identities.add(Map.of("user leaver", "secret"));
     store.writeTier(tier);
@@ -1685,7 +1686,7 @@ class BackupTrustTest {
   @Test
   void a_copy_from_before_a_rotation_stops_although_it_cannot_read_the_newer_manifests()
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var copy = real.copy(provider);
     real.keys.add(RootKeys.Version.random());
@@ -1699,7 +1700,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void an_upload_that_arrives_after_its_retry_is_no_second_writer(int level) throws Exception {
     var store = store(level);
     store.backUp();
@@ -1753,7 +1754,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_replaced_root_key_forges_no_restore_point_and_does_not_stop_the_backup(int level)
       throws Exception {
     var store = store(level);
@@ -1783,7 +1784,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_take_over_after_a_rotation_inherits_nothing_from_the_replaced_root_key(int level)
       throws Exception {
     var real = store(level);
@@ -1821,7 +1822,7 @@ class BackupTrustTest {
   @Test
   void a_replaced_root_key_cannot_choose_the_retention_of_a_store_that_has_forgotten_it()
       throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     var withOlderIndex = real.copy(provider);
     real.backUp();
     var forger = real.copy(provider);
@@ -1843,7 +1844,7 @@ class BackupTrustTest {
     store.put("ledger", "second");
     var head = store.backUp();
     store.keys.add(SECOND_KEY);
-    var forgery = forged(2, head.minusSeconds(1));
+    var forgery = forged(NEWEST_LEVEL, head.minusSeconds(1));
     if (isHeadHidden) {
       namesOf(head).forEach(provider.objects::remove);
     }
@@ -1976,7 +1977,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void an_unreadable_newest_name_makes_a_restore_ask_and_does_not_stop_the_backup(
       boolean hasOlderKey) throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     if (hasOlderKey) {
       store.backUp();
       store.keys.add(SECOND_KEY);
@@ -2000,7 +2001,7 @@ class BackupTrustTest {
 
   @Test
   void an_unreadable_archive_fails_a_restore_with_the_error_of_the_provider() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     plantUnreadable(Set.copyOf(provider.objects.keySet()));
     assertProblem(store.successor().restore(), "ReadRefusedException: AccessDenied");
@@ -2009,7 +2010,7 @@ class BackupTrustTest {
   @Test
   void an_unreadable_pack_of_a_manifest_from_another_folder_does_not_end_the_locks()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var earlierFolder = new MemoryProvider();
     var before = store.copy(earlierFolder);
     store.now = before.backUp();
@@ -2038,7 +2039,7 @@ class BackupTrustTest {
     var head = real.backUp();
     real.state.save(real.plan, BackupState.Sent.NOTHING);
     real.restart();
-    real.index.submit(new Command.RaiseFeatureLevel(2));
+    real.index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
     real.keys.add(SECOND_KEY);
     plantTwin(forger, elsewhere, head)
         .forEach(name -> provider.planted.put(name, List.of(elsewhere.objects.get(name))));
@@ -2052,7 +2053,7 @@ class BackupTrustTest {
   @ValueSource(ints = {0, 400})
   void a_tier_of_unknown_age_returns_no_deleted_version_without_saying_so(int daysAhead)
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var tier = new MemoryProvider();
     store.now = store.now.plus(Duration.ofDays(daysAhead));
     store.delete("ledger");
@@ -2072,7 +2073,7 @@ class BackupTrustTest {
 
   @Test
   void a_retention_that_was_raised_and_then_shortened_leaves_no_gap() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
     store.state.save(store.plan);
     provider.isUndeletable = name -> provider.locks.get(name).isAfter(store.now);
@@ -2121,7 +2122,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_restore_point_says_that_it_lacks_the_changes_of_a_bucket_on_hold(boolean wasBackedUp)
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     if (wasBackedUp) {
       store.backUp();
     }
@@ -2144,14 +2145,14 @@ class BackupTrustTest {
   @Test
   void a_recovery_fails_if_it_has_not_used_the_restore_point_that_the_operator_named()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var earlier = store.backUp();
     store.put("ledger", "ransom");
     var newest = store.backUp();
     assertProblem(
         store.successor().recover(List.of(store.idOf(earlier))), "--restore-point " + earlier);
     assertClean(store.successor().recover(List.of(store.idOf(newest))));
-    provider.objects.putAll(forged(2, newest.plusSeconds(10)));
+    provider.objects.putAll(forged(NEWEST_LEVEL, newest.plusSeconds(10)));
     assertClean(store.successor().recover(List.of(store.idOf(newest))));
   }
 
@@ -2159,7 +2160,7 @@ class BackupTrustTest {
   @ValueSource(booleans = {false, true})
   void a_check_finds_forged_packs_that_only_earlier_restore_points_need(boolean isOriginPruned)
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var forger = store.copy(provider);
     var first = store.backUp();
     for (int step = 0; isOriginPruned && step < 5; step++) {
@@ -2196,7 +2197,7 @@ class BackupTrustTest {
 
   @Test
   void the_status_shows_a_bug_of_the_writer_at_once() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     provider.observer =
         _ -> {
@@ -2218,7 +2219,7 @@ class BackupTrustTest {
 
   @Test
   void a_manifest_that_returns_does_not_end_the_warning_about_an_earlier_loss() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     store.put("ledger", "second");
     var lost = store.backUp();
@@ -2235,7 +2236,7 @@ class BackupTrustTest {
   @Test
   void a_restore_asks_if_the_store_has_given_up_a_restore_point_that_fits_the_time_better()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var first = store.backUp();
     store.put("ledger", "second");
     var wanted = store.backUp();
@@ -2250,7 +2251,7 @@ class BackupTrustTest {
 
   @Test
   void a_second_chain_that_was_given_up_does_not_suppress_that_question() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     store.put("ledger", "second");
     hideForOneRound(store, store.backUp());
@@ -2263,7 +2264,7 @@ class BackupTrustTest {
 
   @Test
   void a_forgery_with_the_time_of_a_lost_manifest_does_not_count_as_its_return() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var forger = store.copy(provider);
     store.keys.add(SECOND_KEY);
     var lost = store.backUp();
@@ -2276,7 +2277,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_of_an_emptied_folder_does_not_end_the_warning_about_the_loss() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var planted =
         ForgedManifests.nameOf(new DataCipher(SECOND_KEY.key()), store.backUp().plusSeconds(1));
     provider.objects.clear();
@@ -2291,7 +2292,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_does_not_vouch_for_the_users_that_a_notice_has_borrowed() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var lost = store.backUp();
     var forger = store.copy(provider);
     var _ = forger.identities.add(Map.of("user intruder", "secret"));
@@ -2314,7 +2315,7 @@ class BackupTrustTest {
 
   @Test
   void a_restore_prints_the_clock_if_the_name_of_its_restore_point_is_ahead() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.now = SmallStore.START.plus(Duration.ofMinutes(10));
     store.backUp();
     store.now = SmallStore.START;
@@ -2327,7 +2328,7 @@ class BackupTrustTest {
 
   @Test
   void a_backup_has_no_access_key_of_a_second_site_or_an_origin() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var policy = DocumentName.of("policy");
     for (var name :
         List.of(policy, DocumentName.ORIGIN, DocumentName.of("ninebark-replication-targets"))) {
@@ -2343,7 +2344,7 @@ class BackupTrustTest {
   @Test
   void a_restore_says_so_if_a_replaced_root_key_reveals_the_restored_access_keys()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var _ = store.identities.add(Map.of("user/anna", "secret"));
     var before = store.backUp();
     assertThat(store.successor().restore().lines()).noneMatch(line -> line.contains("stolen"));
@@ -2357,7 +2358,7 @@ class BackupTrustTest {
   @Test
   void a_recovery_reaches_a_restore_point_that_forged_chains_have_pushed_off_the_list()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var real = store.backUp();
     var withOldKey = store.successor();
     store.keys.add(SECOND_KEY);
@@ -2436,11 +2437,11 @@ class BackupTrustTest {
 
   @Test
   void the_choice_for_a_tier_does_not_answer_the_question_of_the_backup() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var tier = new MemoryProvider();
     var real = store.backUp();
     var ofTier = store.writeTier(tier);
-    provider.objects.putAll(forged(2, ofTier.time()));
+    provider.objects.putAll(forged(NEWEST_LEVEL, ofTier.time()));
     // A key that has written nothing makes both archives ask.
     store.keys.add(SECOND_KEY);
 
@@ -2453,19 +2454,19 @@ class BackupTrustTest {
 
   @Test
   void a_restore_asks_if_the_newest_root_key_has_written_nothing() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var real = store.backUp();
     store.keys.add(RootKeys.Version.random());
     assertThat(offered(store.successor().restore())).containsExactly(real);
     assertClean(store.restore());
     provider.objects.clear();
-    provider.objects.putAll(forged(2, real));
+    provider.objects.putAll(forged(NEWEST_LEVEL, real));
     assertProblem(store.successor().restore(), "has been replaced");
     assertProblem(store.restore(), "has been replaced");
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void the_backup_of_another_store_with_the_same_root_key_does_not_pass(int level)
       throws Exception {
     var store = store(level);
@@ -2495,7 +2496,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void versions_come_back_in_the_order_of_their_writes_whatever_their_times(int level)
       throws Exception {
     assertRestored(storeAfterWrongClock(level));
@@ -2503,7 +2504,7 @@ class BackupTrustTest {
 
   @Test
   void a_version_that_is_restored_into_a_live_bucket_returns_to_its_place() throws Exception {
-    var store = storeAfterWrongClock(2);
+    var store = storeAfterWrongClock(NEWEST_LEVEL);
     store.now = SmallStore.START.minusSeconds(3_600);
     store.put("ledger", "after the backup");
     var expected = store.contents();
@@ -2517,7 +2518,7 @@ class BackupTrustTest {
 
   @Test
   void a_later_restore_point_goes_above_the_versions_of_an_earlier_restore() throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var earlier = store.backUp();
     store.delete("ledger", store.versionIds().getFirst());
     store.put("ledger", "second");
@@ -2540,7 +2541,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_moment_that_the_clock_has_passed_twice_makes_a_restore_ask(int level) throws Exception {
     var store = store(level);
     var first = store.backUp();
@@ -2558,7 +2559,7 @@ class BackupTrustTest {
   @Test
   void restore_points_expire_in_their_order_while_their_names_are_ahead_of_the_clock()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.now = SmallStore.START.plus(Duration.ofDays(400));
     var ahead = store.backUp();
     store.now = SmallStore.START;
@@ -2577,7 +2578,7 @@ class BackupTrustTest {
   @Test
   void the_loss_of_any_one_object_with_metadata_costs_nothing_and_is_found_by_a_check()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.identities.add(Map.of("user anna", "secret"));
     store.backUp();
     store.put("ledger", "second");
@@ -2680,7 +2681,7 @@ class BackupTrustTest {
   @Test
   void a_recovered_index_does_not_continue_a_restore_point_of_a_replaced_root_key()
       throws Exception {
-    var recovered = store(2);
+    var recovered = store(NEWEST_LEVEL);
     recovered.backUp();
     var forger = recovered.copy(provider);
     recovered.keys.add(SECOND_KEY);
@@ -2714,7 +2715,7 @@ class BackupTrustTest {
 
   @Test
   void a_take_over_that_has_not_happened_ends_with_the_backup() throws Exception {
-    var real = store(2);
+    var real = store(NEWEST_LEVEL);
     real.backUp();
     var copy = real.copy(provider);
     real.put("ledger", "second");
@@ -2732,7 +2733,7 @@ class BackupTrustTest {
   @Test
   void a_restore_of_an_earlier_time_reports_unreadable_manifests_whose_names_are_ahead_of_it()
       throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     var first = store.backUp();
     store.now = first.plus(Duration.ofDays(400));
     var ahead = store.backUp();
@@ -2750,7 +2751,7 @@ class BackupTrustTest {
 
   @Test
   void a_recovered_index_continues_its_backup_once_it_has_restored_it() throws Exception {
-    var lost = store(2);
+    var lost = store(NEWEST_LEVEL);
     lost.backUp();
     var recovered = lost.copy(provider);
     lost.put("ledger", "second");
@@ -2768,7 +2769,7 @@ class BackupTrustTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void a_restore_that_has_to_use_an_older_restore_point_fails_and_says_so(int level)
       throws Exception {
     var store = store(level);
@@ -2788,7 +2789,7 @@ class BackupTrustTest {
     var old = store.backUp();
     // Release 0.1.0 does not record what it sends.
     store.state.save(store.plan, BackupState.Sent.NOTHING);
-    store.index.submit(new Command.RaiseFeatureLevel(2));
+    store.index.submit(new Command.RaiseFeatureLevel(NEWEST_LEVEL));
     var records = new TreeMap<>(provider.objects.tailMap(ArchiveFormat.PACKS));
     records.values().removeIf(bytes -> bytes[0] != 'N' || bytes[1] != 'B' || bytes[2] != 'a');
     store.restart();
@@ -2803,7 +2804,7 @@ class BackupTrustTest {
   @ValueSource(strings = {"", ArchiveFormat.PACKS})
   void the_status_shows_an_emptied_provider_after_one_round_and_the_data_is_uploaded_again(
       String lost) throws Exception {
-    var store = store(2);
+    var store = store(NEWEST_LEVEL);
     store.backUp();
     assertClean(store.check());
     provider.objects.keySet().removeIf(name -> name.startsWith(lost));

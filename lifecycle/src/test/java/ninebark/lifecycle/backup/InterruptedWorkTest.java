@@ -1,5 +1,6 @@
 package ninebark.lifecycle.backup;
 
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,7 +30,7 @@ class InterruptedWorkTest {
   @BeforeEach
   void createStore() throws IOException {
     store =
-        SmallStore.empty(provider, List.of(RootKeys.Version.random()), 2)
+        SmallStore.empty(provider, List.of(RootKeys.Version.random()), NEWEST_LEVEL)
             .withBucket(Versioning.OFF);
   }
 

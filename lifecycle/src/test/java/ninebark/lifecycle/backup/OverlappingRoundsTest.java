@@ -1,5 +1,6 @@
 package ninebark.lifecycle.backup;
 
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -17,6 +18,7 @@ import ninebark.lifecycle.archive.Manifest;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Versioning;
+import ninebark.metadata.fixture.RacingIndex;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.fixture.MemoryProvider;
 import ninebark.storagenode.provider.ProviderAccess;
@@ -48,11 +50,11 @@ class OverlappingRoundsTest {
   @ParameterizedTest
   @CsvSource({
     "1,  1, false, false",
-    "2,  1, false, false",
-    "2,  1, true,  false",
-    "2,  1, false, true",
+    NEWEST_LEVEL + ",  1, false, false",
+    NEWEST_LEVEL + ",  1, true,  false",
+    NEWEST_LEVEL + ",  1, false, true",
     "1, 20, false, false",
-    "2, 20, false, false"
+    NEWEST_LEVEL + ", 20, false, false"
   })
   void the_backup_keeps_one_chain_wherever_another_gateway_overtakes_a_round(
       int level, int roundCount, boolean readFails, boolean hasObjectLock) throws Exception {
@@ -86,7 +88,7 @@ class OverlappingRoundsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, NEWEST_LEVEL})
   void an_overtaken_round_does_not_undo_a_take_over(int level) throws Exception {
     atEachRead(
         level,
@@ -114,7 +116,7 @@ class OverlappingRoundsTest {
             boolean asks = !store.successor().restore().choices().isEmpty();
             assertThat(check.lines().stream().anyMatch(line -> line.contains("a restore asks")))
                 .isEqualTo(asks);
-            if (level == 2) {
+            if (level > 1) {
               assertSound(store);
             }
           }
@@ -126,7 +128,7 @@ class OverlappingRoundsTest {
   void work_in_an_earlier_folder_does_not_hide_what_is_known_of_the_new_folder(Work work)
       throws Exception {
     atEachRead(
-        2,
+        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.backUp();
@@ -165,7 +167,7 @@ class OverlappingRoundsTest {
   void outdated_work_still_records_that_locks_were_removed(Work work, boolean moves)
       throws Exception {
     atEachRead(
-        2,
+        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
@@ -193,7 +195,7 @@ class OverlappingRoundsTest {
   void a_check_of_an_earlier_folder_completes_and_records_its_extension_of_locks()
       throws Exception {
     atEachRead(
-        2,
+        NEWEST_LEVEL,
         fixture -> {
           var store = fixture.store;
           store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, true, store.now);
@@ -209,7 +211,7 @@ class OverlappingRoundsTest {
 
   @Test
   void stopping_the_backup_withdraws_a_take_over_whose_start_has_failed() throws Exception {
-    var store = SmallStore.empty(new MemoryProvider(), KEY, 2);
+    var store = SmallStore.empty(new MemoryProvider(), KEY, NEWEST_LEVEL);
     store.state.requestTakeOver(store.plan);
 
     try (var commands = store.commands()) {
@@ -217,6 +219,41 @@ class OverlappingRoundsTest {
     }
 
     assertThat(store.state.isTakeOverRequested(store.plan)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_round_that_is_overtaken_just_before_any_of_its_commands_changes_nothing(
+      boolean hasObjectLock) throws Exception {
+    for (int passedCount = 0; ; passedCount++) {
+      var store =
+          SmallStore.empty(new MemoryProvider(), KEY, NEWEST_LEVEL).withBucket(Versioning.ENABLED);
+      store.plan = new BackupPlan(store.plan.access(), SmallStore.KEEP, hasObjectLock, store.now);
+      store.backUp();
+      store.put("ledger", "first");
+      var racing = new RacingIndex(store.index);
+      var rowsOfRival = new ArrayList<Report>();
+      store.restart(racing);
+      racing.afterCommands(
+          passedCount,
+          () -> {
+            store.restart();
+            store.put("ledger", "second");
+            store.backUp();
+            rowsOfRival.addAll(store.index.query(new Query.ListReports("")));
+          });
+
+      var failure = catchThrowable(store::backUp);
+
+      if (rowsOfRival.isEmpty()) {
+        assertThat(failure).isNull();
+        assertThat(passedCount).isGreaterThan(1);
+        return;
+      }
+      assertThat(failure).isInstanceOf(SupersededException.class);
+      assertThat(store.index.query(new Query.ListReports(""))).isEqualTo(rowsOfRival);
+      assertSound(store);
+    }
   }
 
   private static void recordManifestOfAnotherGateway(SmallStore store) throws IOException {

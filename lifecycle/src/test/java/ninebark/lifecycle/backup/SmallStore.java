@@ -1,6 +1,7 @@
 package ninebark.lifecycle.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.ImportedVersion;
+import ninebark.metadata.Index;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Precondition;
@@ -79,9 +81,7 @@ final class SmallStore {
 
   /** Returns a store without buckets. */
   static SmallStore empty(MemoryProvider provider, List<RootKeys.Version> key, int featureLevel) {
-    var store = new SmallStore(provider, UUID.randomUUID(), key, new MemoryRows());
-    store.index.submit(new Command.RaiseFeatureLevel(featureLevel));
-    return store;
+    return new SmallStore(provider, UUID.randomUUID(), key, new MemoryRows(featureLevel));
   }
 
   SmallStore withBucket(Versioning versioning) throws IOException {
@@ -102,13 +102,22 @@ final class SmallStore {
 
   /** Returns the new store that replaces this store, with its root key and its clock. */
   SmallStore successor() {
-    var successor = empty(provider, keys.versions(), 2);
+    var successor = empty(provider, keys.versions(), NEWEST_LEVEL);
     successor.now = now.plusSeconds(1);
     return successor;
   }
 
   void restart() {
-    writer = new BackupWriter(new ArchiveSource(id, index, stripes, identities), state, provider);
+    restart(index);
+  }
+
+  /** Starts a new writer, which keeps its state through this connection to the index. */
+  void restart(Index connection) {
+    writer =
+        new BackupWriter(
+            new ArchiveSource(id, index, stripes, identities),
+            new BackupState(connection, cipher),
+            provider);
   }
 
   BucketId bucket() throws IOException {

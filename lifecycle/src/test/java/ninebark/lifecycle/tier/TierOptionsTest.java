@@ -1,5 +1,6 @@
 package ninebark.lifecycle.tier;
 
+import static ninebark.metadata.fixture.MemoryRows.NEWEST_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -19,7 +20,6 @@ import ninebark.lifecycle.backup.RestoreScope;
 import ninebark.lifecycle.backup.RestoreTarget;
 import ninebark.lifecycle.backup.Restores;
 import ninebark.metadata.AccountId;
-import ninebark.metadata.Command;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.lifecycle.TierAdmin;
@@ -50,15 +50,16 @@ class TierOptionsTest {
   /** A store in memory, whose tier works only when a test calls it. */
   private final class Server {
     final UUID id = UUID.randomUUID();
-    final MemoryIndex index = new MemoryIndex(() -> now, new MemoryRows());
+    final MemoryIndex index;
     final MemoryStripes stripes = new MemoryStripes(1 << 20);
     final MemoryIdentities identities = new MemoryIdentities(new AccountId("a".repeat(64)));
-    final Tiers tiers =
-        new Tiers(index, cipher, (_, _, _) -> provider, () -> now, new SimpleMeterRegistry());
-    final TierCommands commands = new TierCommands(tiers, id, LOCAL_KEY);
+    final Tiers tiers;
+    final TierCommands commands;
 
     Server(int featureLevel) {
-      index.submit(new Command.RaiseFeatureLevel(featureLevel));
+      index = new MemoryIndex(() -> now, new MemoryRows(featureLevel));
+      tiers = new Tiers(index, cipher, (_, _, _) -> provider, () -> now, new SimpleMeterRegistry());
+      commands = new TierCommands(tiers, id, LOCAL_KEY);
     }
 
     void addAndUpload(TierAdmin.Settings settings) throws Exception {
@@ -128,11 +129,11 @@ class TierOptionsTest {
   @ValueSource(booleans = {false, true})
   void the_last_options_return_except_the_permission_for_locked_versions(boolean isRecovery)
       throws Exception {
-    var lost = new Server(2);
+    var lost = new Server(NEWEST_LEVEL);
     lost.addAndUpload(settings("5", Optional.of(true)));
     lost.addAndUpload(settings("6.5", Optional.of(true)));
 
-    var successor = new Server(2);
+    var successor = new Server(NEWEST_LEVEL);
     var _ = successor.takeOver(isRecovery);
     successor.assertHas("6.5");
 
@@ -145,7 +146,7 @@ class TierOptionsTest {
   void a_recovery_says_that_a_catalog_of_feature_level_1_has_no_options() throws Exception {
     new Server(1).addAndUpload(settings("5", Optional.empty()));
 
-    assertThat(new Server(2).takeOver(true))
+    assertThat(new Server(NEWEST_LEVEL).takeOver(true))
         .filteredOn(line -> line.contains("--price"))
         .hasSize(1);
   }

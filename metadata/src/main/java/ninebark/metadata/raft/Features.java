@@ -19,7 +19,7 @@ import ninebark.storagenode.record.Since;
  */
 record Features(int level, ToIntFunction<Object> requiredLevel) {
   /** Release 0.1.0 has level 1, release 0.2.0 has level 2, and release 0.3.0 has level 3. */
-  private static final int LEVEL = 3;
+  static final int LEVEL = 3;
 
   static final Features OF_THIS_BUILD = new Features(LEVEL, Features::requiredBy);
 

@@ -37,7 +37,6 @@ class LedgerBuilderTest {
     var groups = List.of(new PlacementGroup(new GroupId(1), Scheme.rs(2, 1), disks));
     var size = new ComputedStripes.Size(250_000, 16, 1, 300, 0);
     var index = new ComputedIndex(new ComputedStripes(1, size, groups, groups, now), 0, () -> now);
-    index.submit(new Command.RaiseFeatureLevel(Ledger.LEVEL));
     long stepCount = 0;
     long rowCount = 0;
     while (Ledger.ifComplete(index).isEmpty()) {

@@ -20,6 +20,9 @@ import org.apache.ratis.client.RaftClient;
  * simulated connection. Threads: as {@link RemoteIndex}.
  */
 public final class SimulatedIndexClient implements PartitionClient {
+  /** The feature level of this build. */
+  public static final int FEATURE_LEVEL = Features.LEVEL;
+
   /** Sends messages to the replica that leads. */
   public interface Leader {
     /** Returns the outcome of an entry; fails if it is unknown. */

@@ -7,6 +7,7 @@ import java.util.Random;
 import ninebark.metadata.fixture.MemoryRows;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.Row;
+import ninebark.storagenode.record.Since;
 import org.junit.jupiter.api.Test;
 
 class DraftTest {
@@ -31,7 +32,7 @@ class DraftTest {
   void the_last_row_of_a_range_is_the_last_one_that_a_scan_finds() {
     var random = new Random(1);
     for (int round = 0; round < 2_000; round++) {
-      var base = new MemoryRows();
+      var base = new MemoryRows(Since.FIRST);
       var earlier = new Draft(base);
       change(earlier, random);
       base.write(earlier);

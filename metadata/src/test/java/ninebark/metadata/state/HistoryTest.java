@@ -544,10 +544,15 @@ class HistoryTest {
 
     long sequence;
 
-    History(long seed, Optional<DiskReplica> disk) {
+    History(long seed, Optional<DiskReplica> disk) throws Exception {
       name = "seed " + seed;
       generator = new CommandGenerator(seed, model);
       this.disk = disk;
+      var raise = entry(List.of(new Command.RaiseFeatureLevel(MemoryRows.NEWEST_LEVEL)));
+      memory.write(evaluated(raise, memory).changes());
+      if (disk.isPresent()) {
+        var _ = disk.get().apply(raise);
+      }
     }
 
     <R> R query(Query<R> query) {

@@ -167,8 +167,8 @@ class IndexStateMachineTest {
     assertThat(evaluate(new Envelope(SUBMITTER, 2, 0, now), put(bucket, stripes(1))))
         .isEqualTo(new Outcome.RepliesExpired());
     assertThat(rows.size(Family.SYSTEM))
-        .as("the state, the submitter, and the replies of the last batch")
-        .isEqualTo(3);
+        .as("the level, the state, the submitter, and the replies of the last batch")
+        .isEqualTo(4);
   }
 
   @Test

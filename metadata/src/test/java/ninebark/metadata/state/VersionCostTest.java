@@ -18,7 +18,6 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
 import ninebark.metadata.KeyPosition;
-import ninebark.metadata.Ledger;
 import ninebark.metadata.NewObject;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.ObjectLock;
@@ -458,7 +457,6 @@ class VersionCostTest {
   @Test
   void due_versions_of_the_other_partition_are_not_looked_up_while_they_are_trimmed() {
     createBucket(Versioning.SUSPENDED);
-    submit(new Command.RaiseFeatureLevel(Ledger.LEVEL));
     submit(new Command.BuildLedger(100));
     submitAll(List.of(put("kept", stripes(1)), put("moved", stripes(1))));
     submit(new Command.SetVersioning(BUCKET, Versioning.ENABLED));

@@ -19,6 +19,7 @@ import ninebark.metadata.StoreClock;
 import ninebark.metadata.StoreTime;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.fixture.MemoryRows;
+import ninebark.storagenode.record.Since;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +34,7 @@ class TimekeeperTest {
   private static final long YEAR = 365 * DAY;
   private static final long ROUND = 30 * SECOND;
 
-  private final MemoryRows rows = new MemoryRows();
+  private final MemoryRows rows = new MemoryRows(Since.FIRST);
   private final List<Machine> machines = new ArrayList<>();
   private long trueMillis = 1_800_000_000_000L;
   private boolean drivesSleep;

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -141,7 +140,7 @@ class PartialSumsTest {
             throw new PeerUnreachableException("a firewall drops the packets");
           }
         };
-    var index = new MemoryIndex(InstantSource.system());
+    var index = MemoryIndex.atLevel(1);
     for (int level = 1; level <= 2; level++) {
       var _ = index.submit(new Command.RaiseFeatureLevel(level));
       disk.lose(key);
