@@ -111,9 +111,8 @@ groups:
         annotations:
           summary: "A TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            Certificates are renewed weeks before, so a renewal has failed. After the expiry, clients (use 'clients') or
-            the other processes (use 'cluster') refuse to connect. Write new files to the same place; no restart is
-            needed. 'ninebark cert --help' shows how to issue one for the cluster.
+            Certificates are renewed weeks before, so a renewal has failed. After the expiry, clients refuse to connect.
+            Write new files to the same place; no restart is needed. 'ninebark cert --help' shows how to issue one.
 
       - alert: NinebarkIndexReplicaOffline
         expr: min by (job, replica) (ninebark_status_replica_online{job=~"ninebark.*"}) == 0
@@ -123,7 +122,7 @@ groups:
           summary: "Index replica {{ $labels.replica }} of {{ $labels.job }} does not respond"
           description: >-
             The index works while a majority of its replicas runs: with three replicas, the store stops if one more
-            fails. Run 'ninebark status', then start the replica again. 'ninebark index move' replaces one that will not
+            fails. Run 'ninebark status', then start the replica again. 'ninebark node invite --replace' replaces one that will not
             return.
 
       - alert: NinebarkIndexCommandFailed

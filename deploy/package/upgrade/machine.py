@@ -41,7 +41,6 @@ class Machine:
         self.address = next(addresses)
         self.root = work / name
         self.log = logs / f"{name}.log"
-        self.roles = "all"
         self.service = None
         # Clients accept failed requests only while this is true.
         self.is_restarting = False
@@ -90,7 +89,7 @@ class Machine:
         (self.root / "etc/ninebark/ninebark.yaml").write_text(
             f'data: /var/lib/ninebark\ndisks: [{", ".join(drives)}]\n'
             f'listen: "{self.address}:9000"\nadmin: "{self.address}:9001"\n{settings}')
-        variables = {"NINEBARK_ROLES": self.roles, "NINEBARK_JAVA_OPTS": JAVA_OPTIONS, **(variables or {})}
+        variables = {"NINEBARK_ROLES": "all", "NINEBARK_JAVA_OPTS": JAVA_OPTIONS, **(variables or {})}
         (self.root / "etc/default/ninebark").write_text("".join(f"{name}={value}\n" for name, value in variables.items()))
 
     def receive(self, file):

@@ -47,7 +47,7 @@ class Store:
     def __init__(self, name, machines):
         self.name = name
         self.machines = machines
-        self.gateways = [machine for machine in machines if machine.roles == "all" or "gateway" in machine.roles]
+        self.gateways = machines
         self.gateway = self.gateways[0]
         self.url = f"http://{self.gateway.address}:9000"
         self.key = Key(f"{name}-root", f"{name}-secret-for-the-upgrade-test")

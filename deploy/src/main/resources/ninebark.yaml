@@ -273,32 +273,14 @@ classes:
     compression: zstd
     archive: {expedited: null, standard: 0 s, bulk: 0 s}
 
-# ---- One process of a cluster ----
+# ---- A member of a cluster ----
 
-# A store in one process needs none of these keys.
+# A single server needs none of these keys. The name, AZ, address and roles of a member are options of 'ninebark server'.
 cluster:
-  # Name of this process, as in its certificate.
-  node: node-1
-  # AZ of this process: a rack, room or site that fails as a whole.
-  az: az-1
-  # Storage node without 'disks': number of folders in its data folder that serve as disks. For tests; they share one drive.
-  disk-count: 2
-  # Storage node: address where it serves its disks.
-  listen: "127.0.0.1:9100"
-  # Gateway and index replica: all storage nodes, [{name: node-1, address: "10.0.0.1:9100"}]. Later ones join with
-  # 'ninebark node add'.
-  nodes: []
-  # Gateway and index replica: all index replicas, 1, 3, 5 to 15: [{name: index-1, address: "10.0.0.1:9200", az: az-1}]. With
-  # none, the only gateway holds the index.
-  index-replicas: []
-  # Index replica: true for a new one that joins an existing index with 'ninebark index add'.
-  index-joins: false
+  # A new machine without 'disks': number of folders in its data folder that serve as disks. They share one drive.
+  disk-count: 4
   # Gateway: a partition of the index with more rows or requests for half a minute is split. So many requests are what its
   # leader should serve.
   partition-limits: {max-bytes: 20GiB, max-requests-per-second: 10000}
-  # Gateway: file with the root user's access key, the same for all gateways; null for 'credentials' in the data folder.
+  # File with the root user's access key, beside which the root key lies; null for 'credentials' in the data folder.
   credentials: null
-  # Certificate of 'ninebark cert': {authority: ca.pem, certificate: node-1.pem, key: node-1.key}. New files are read at once.
-  tls: null
-  # UUID of a cluster without certificates, for trying: its processes work on the loopback address only.
-  id: null

@@ -5,8 +5,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Collection;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,22 +19,19 @@ import ninebark.deploy.admin.recover.LostWritesReport;
 import ninebark.deploy.admin.recover.RecoverView;
 import ninebark.deploy.admin.recover.RecoveryNodes;
 import ninebark.deploy.admin.recover.RecoverySources;
-import ninebark.deploy.process.ClusterIndex;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.FirstMember;
 import ninebark.deploy.process.OpenResources;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.member.FirstMember;
-import ninebark.deploy.setup.member.Membership;
 import ninebark.deploy.setup.minio.MinioVariables;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
-import ninebark.metadata.Query;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.KeptReplicas;
@@ -45,9 +40,7 @@ import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.metadata.recovery.RecoveryResult;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;
-import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
-import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.LocalDisks;
@@ -68,14 +61,6 @@ import picocli.CommandLine.Option;
     synopsisSubcommandLabel = "WHAT")
 final class RecoverCommand extends CommandGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RecoverCommand.class);
-
-  private static final String JOINING =
-      """
-
-      Start this replica, then the gateways: it is the only one now. Add others soon: start each
-      without its folder 'index' and with 'index-joins: true' under 'cluster', then run
-      'ninebark index add NAME HOST:PORT AZ --config FILE'.
-      """;
 
   private final Map<String, String> environment;
 
@@ -118,7 +103,7 @@ final class RecoverCommand extends CommandGroup {
       if (running.isPresent()) {
         return dialog(running.get()).recover(request);
       }
-      if (!config.cluster().nodes().isEmpty()) {
+      if (isMember(config)) {
         throw new IOException(
             "found no running gateway on this machine. In a cluster, run 'ninebark recover index' if"
                 + " the index is lost, start all processes, and repeat this command beside a gateway");
@@ -241,32 +226,23 @@ final class RecoverCommand extends CommandGroup {
       throws IOException, ConfigException {
     var config = server.config();
     var kept = new KeptReplicas(config.data().resolve(DataFolder.INDEX)).list();
-    if (kept.isEmpty() || config.cluster().indexReplicas().isEmpty()) {
+    if (kept.isEmpty() || !isMember(config)) {
       throw new IOException(
           config.data()
               + ": found no kept replica of a cluster's index. If writes were lost, 'ninebark status' names the machine that has them");
     }
     try (var resources = new OpenResources()) {
       var meters = new SimpleMeterRegistry();
-      var identity = ClusterIdentity.of(config.cluster(), EnumSet.of(ProcessRole.INDEX));
+      var identity = resources.add(ClusterIdentity.read(config.data()));
       var data = resources.add(DataFolder.openForRecovery(config.data(), identity.cluster()));
-      var index =
-          resources.add(
-              ClusterIndex.of(identity, config.cluster())
-                  .orElseThrow()
-                  .index(Optional.empty(), meters));
+      var index = resources.add(identity.replicas().index(Optional.empty(), meters));
       var target = Optional.<LostWritesReport.Target>empty();
       if (folder.isPresent()) {
         var without = offline == null ? Set.<String>of() : Set.copyOf(offline);
         var nodes =
             RecoveryNodes.await(
-                identity.cluster(),
-                resources.add(identity.connect(config.cluster(), without, meters)),
-                without,
-                ClusterIdentity.START_TIMEOUT);
+                resources.add(identity.connect(without, meters)), ClusterIdentity.START_TIMEOUT);
         var disks = resources.add(nodes.all());
-        var _ =
-            nodes.connectJoined(index.query(new Query.ReadClusterMap()).orElseThrow().addresses());
 
         var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
         target =
@@ -292,14 +268,7 @@ final class RecoverCommand extends CommandGroup {
         "",
         "The server must be stopped. An existing index is never changed, unless it is" + " empty.",
         "",
-        "In a cluster: stop the gateways and the remaining replicas, keep the storage nodes"
-            + " running, and list them in the configuration of one replica. A process with both roles runs"
-            + " with '--roles storage' meanwhile. Nodes that joined by"
-            + " 'node add' are found in the snapshot. The recovered replica is the only one;"
-            + " others join it without their folders 'index'.",
-        "",
-        "With equal machines: move the folder 'index' away on all that are left, start them, and"
-            + " run this command with --data on one of them. They continue by themselves.",
+        "In a cluster: move the folder 'index' away on all machines that have one, start all machines, and run this command with --data on one that has the role index. They continue by themselves.",
         ""
       })
   int index(
@@ -318,7 +287,7 @@ final class RecoverCommand extends CommandGroup {
     NinebarkConfig config;
     try {
       config = server.config();
-      if (config.cluster().nodes().isEmpty()) {
+      if (!isMember(config)) {
         var mirror = recoverFromMirror(config, dry);
         if (mirror.isPresent()) {
           report(mirror.get());
@@ -328,11 +297,9 @@ final class RecoverCommand extends CommandGroup {
       var view =
           new RecoverView(!dry, recover(config, lost == null ? Set.of() : Set.copyOf(lost), dry));
       print(json ? AdminJson.write(view) : view.text(list));
-      if (!dry && Membership.read(config.data()).isPresent()) {
+      if (!dry && isMember(config)) {
         // The server of this machine waits for the mark, and the others for that server.
         FirstMember.mark(config.data().resolve(DataFolder.INDEX));
-      } else if (!json && !dry && config.cluster().indexReplicas().size() > 1) {
-        print(JOINING);
       }
       return CommandLine.ExitCode.OK;
     } catch (ConfigException unusable) {
@@ -381,18 +348,16 @@ final class RecoverCommand extends CommandGroup {
 
   private RecoveryResult recover(NinebarkConfig config, Set<String> lost, boolean dry)
       throws IOException, ConfigException {
-    // In a cluster, the configuration has the id of the cluster, so the whole folder may be
-    // missing.
-    if (config.cluster().nodes().isEmpty() && Files.notExists(config.data().resolve("FORMAT"))) {
+    if (Files.notExists(config.data().resolve("FORMAT"))) {
       throw new IOException(
           config.data() + ": found no file FORMAT, expected the data folder of a Ninebark server");
     }
     try (var resources = new OpenResources()) {
       var membership =
-          config.cluster().nodes().isEmpty()
+          !isMember(config)
               ? Optional.<ClusterIdentity>empty()
-              : Optional.of(ClusterIdentity.of(config.cluster(), EnumSet.of(ProcessRole.INDEX)));
-      var replicaMembership = replicaMembership(config, membership);
+              : Optional.of(resources.add(ClusterIdentity.read(config.data())));
+      var replicaMembership = replicaMembership(membership);
       var data =
           resources.add(
               membership.isPresent()
@@ -408,9 +373,8 @@ final class RecoverCommand extends CommandGroup {
       IndexRecovery.DiskAccess connect;
       Disks disks;
       if (membership.isPresent()) {
-        var nodes = resources.add(membership.get().connect(config.cluster(), lost, meters));
-        var connected =
-            RecoveryNodes.await(data.cluster(), nodes, lost, ClusterIdentity.START_TIMEOUT);
+        var nodes = resources.add(membership.get().connect(lost, meters));
+        var connected = RecoveryNodes.await(nodes, ClusterIdentity.START_TIMEOUT);
         disks = resources.add(connected.all());
         connect = connected;
       } else {
@@ -419,7 +383,7 @@ final class RecoverCommand extends CommandGroup {
             resources.add(
                 LocalDisks.open(
                     data.root(), data.cluster(), locations, config.disk(), memory, meters));
-        connect = new OwnDisks(disks, locations);
+        connect = new RecoveryNodes(disks, locations);
       }
       var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
       var recovery =
@@ -445,16 +409,27 @@ final class RecoverCommand extends CommandGroup {
     }
   }
 
+  private static boolean isMember(NinebarkConfig config) throws IOException {
+    boolean isMember = ClusterIdentity.existsIn(config.data());
+    if (!isMember && config.cluster().internal().isPresent()) {
+      throw new IOException(
+          "the configuration describes a process of an earlier release; recover its cluster with that release, and convert it afterwards");
+    }
+    return isMember;
+  }
+
   /** Returns the membership of the recovered replica: the first member of a new group. */
-  private static ReplicaMembership replicaMembership(
-      NinebarkConfig config, Optional<ClusterIdentity> membership) throws ConfigException {
-    if (membership.isEmpty()) {
+  private static ReplicaMembership replicaMembership(Optional<ClusterIdentity> identity)
+      throws IOException {
+    if (identity.isEmpty()) {
       return new ReplicaMembership.Standalone();
     }
-    var replicas = ClusterIndex.of(membership.get(), config.cluster());
-    return replicas.isEmpty()
-        ? new ReplicaMembership.Standalone()
-        : replicas.get().singleMember(membership.get(), config.cluster());
+    var self = identity.get().self();
+    if (!self.has(ProcessRole.INDEX)) {
+      throw new IOException(
+          "this machine lacks the role index; run the command on one that has it, or first start this gateway with that role too");
+    }
+    return identity.get().replicas().singleMember(self.name());
   }
 
   /** Returns a store that only reads. */
@@ -476,19 +451,5 @@ final class RecoverCommand extends CommandGroup {
         new ClientTraffic(),
         StripeStore.ClientServices.NONE,
         meters);
-  }
-
-  /** The disks of this machine, if there are no storage nodes. */
-  private record OwnDisks(Disks all, List<DiskLocation> locations)
-      implements IndexRecovery.DiskAccess {
-    @Override
-    public Collection<? extends ShardDisk> disks() {
-      return all.all();
-    }
-
-    @Override
-    public boolean connectJoined(Map<String, String> joined) {
-      return false;
-    }
   }
 }

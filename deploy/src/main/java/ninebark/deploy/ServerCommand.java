@@ -9,19 +9,19 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.process.AddressFile;
 import ninebark.deploy.process.BackendProcess;
 import ninebark.deploy.process.JsonLines;
+import ninebark.deploy.process.ServerProcess;
 import ninebark.deploy.process.ServiceManager;
 import ninebark.deploy.process.StartupText;
 import ninebark.deploy.process.StopSignal;
@@ -33,11 +33,9 @@ import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.LogFormat;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.Profile;
-import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.deploy.setup.minio.DriveArguments;
 import ninebark.deploy.setup.minio.MinioCertificates;
 import ninebark.deploy.setup.minio.MinioVariables;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.deploy.setup.plan.ContainerVolumes;
 import ninebark.deploy.setup.plan.DataFolderMove;
 import ninebark.deploy.setup.plan.DiskFolders;
@@ -47,7 +45,6 @@ import ninebark.deploy.setup.text.Terminal;
 import ninebark.erasure.Codecs;
 import ninebark.gateway.http.ServerCertificates;
 import ninebark.storagenode.file.Drives;
-import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
@@ -62,7 +59,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "server",
     description = {
-      "Start the store: gateway, index and disks in one process, or one process of a cluster.",
+      "Start the store: gateway, index and disks in one process, or a member of a cluster.",
       "",
       "Without options, data is stored in ./data and S3 is served on 127.0.0.1:9000."
     },
@@ -82,7 +79,7 @@ import picocli.CommandLine.Spec;
           + " metrics.token",
       "  NINEBARK_CLUSTER_SECRET                    lets the machines of --peers form a cluster;",
       "                                             or its file in NINEBARK_CLUSTER_SECRET_FILE",
-      "  NINEBARK_JOIN, NINEBARK_AZ, NINEBARK_PEERS, NINEBARK_CLUSTER_ADDRESS",
+      "  NINEBARK_JOIN, NINEBARK_NAME, NINEBARK_AZ, NINEBARK_ROLES, NINEBARK_PEERS, NINEBARK_CLUSTER_ADDRESS",
       "                                             instead of the options with these names",
       "  NINEBARK_JAVA_OPTS                         more flags for the JVM",
       "",
@@ -93,7 +90,6 @@ import picocli.CommandLine.Spec;
     })
 final class ServerCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(ServerCommand.class);
-  private static final String ALL = "all";
 
   /** Open files of a full store with 16 disks, and some hundred connections. */
   private static final long OPEN_FILES = 4096;
@@ -187,7 +183,7 @@ final class ServerCommand implements Callable<Integer> {
       names = "--join",
       paramLabel = "TOKEN",
       description =
-          "Join a cluster of equal machines, with a token of 'ninebark node invite'. The folders"
+          "Join a cluster , with a token of 'ninebark node invite'. The folders"
               + " must be empty. Later starts need no token, and ignore it.")
   private Optional<String> token = Optional.empty();
 
@@ -204,8 +200,7 @@ final class ServerCommand implements Callable<Integer> {
       paramLabel = "HOST[:PORT]",
       description =
           "Address by which the other machines reach this machine, at this port and the next two."
-              + " It cannot change later (default: its address towards the machine that made the"
-              + " token, and port 9002).")
+              + " A member may start with a new one (default: the address that it had, or else its address towards another member, and port 9002).")
   private Optional<String> clusterAddress = Optional.empty();
 
   @Option(
@@ -213,20 +208,27 @@ final class ServerCommand implements Callable<Integer> {
       paramLabel = "HOST[:PORT],...",
       description =
           "Form a cluster with these machines without tokens. All need the same list, the same"
-              + " NINEBARK_CLUSTER_SECRET, and their own --cluster-address.")
+              + " NINEBARK_CLUSTER_SECRET, and their own --cluster-address. For a member: where to find the others after their addresses have changed.")
   private Optional<String> peers = Optional.empty();
 
   @Option(
       names = "--roles",
-      paramLabel = "ROLE",
-      split = ",",
-      description = {
-        "Roles of this process (default: all, in one process).",
-        "'storage' serves the disks of a node, 'index' holds a replica of the index, 'gateway' does"
-            + " everything else. A process may be 'gateway,index' or 'index,storage'. The"
-            + " configuration contains the addresses of the other processes."
-      })
-  private List<String> roles = List.of(ALL);
+      paramLabel = "ROLE,...",
+      description =
+          "Roles of this machine in a cluster: 'storage' serves disks, 'index' holds a replica of the index, and 'gateway' serves S3 and directs the background work (default: those that the token grants or the member has, and otherwise all).")
+  private Optional<String> roles = Optional.empty();
+
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description = "Name under which this machine joins a cluster (default: its host name).")
+  private Optional<String> name = Optional.empty();
+
+  @Option(
+      names = "--rejoin",
+      description =
+          "After the loss of all gateways and index replicas: the machines that only store form their cluster again around the first of --peers, which is empty. See deploy/docs/operations/RECOVERY.md.")
+  private boolean rejoins;
 
   /** Environment variables, with those of MinIO translated. */
   private Map<String, String> environment = Map.of();
@@ -239,7 +241,6 @@ final class ServerCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     NinebarkConfig settings;
-    Set<ProcessRole> parsed;
     try {
       var minio = MinioVariables.read(System.getenv());
       // A unit may have expanded the variable with the options already.
@@ -249,17 +250,17 @@ final class ServerCommand implements Callable<Integer> {
             Stream.concat(given.stream(), minio.options().stream()).toArray(String[]::new));
       }
       environment = minio.environment();
-      parsed = roles();
-      joinOptions = joinOptions(parsed);
+
+      joinOptions = joinOptions();
       var profile = Profile.of(environment);
       settings = AvailableMemory.fit(settings(minio, profile));
-      if (parsed.isEmpty()) {
+      if (settings.cluster().internal().isEmpty()) {
         settings = inVolume(settings, minio, profile);
       }
       settings = withAdminAddress(settings, minio);
       minio.check(settings);
       minio.warnings().forEach(LOG::warn);
-      warnIfUnreachable(settings, profile, parsed);
+      warnIfUnreachable(settings, profile);
     } catch (ConfigException unusable) {
       spec.commandLine().getErr().println("ninebark: " + unusable.getMessage());
       return CommandLine.ExitCode.USAGE;
@@ -268,24 +269,21 @@ final class ServerCommand implements Callable<Integer> {
       LOG.debug("found a flag of MinIO that asks for what this server does anyway");
     }
     checkOpenFiles();
-    return parsed.isEmpty() || parsed.contains(ProcessRole.GATEWAY)
-        ? serve(settings, parsed)
-        : serveNode(settings, parsed);
+    return serve(settings);
   }
 
-  private JoinOptions joinOptions(Set<ProcessRole> parsed) throws IOException, ConfigException {
+  private JoinOptions joinOptions() throws IOException, ConfigException {
     var variables = new HashMap<>(environment);
     token.ifPresent(value -> variables.put(JoinOptions.TOKEN_VARIABLE, value));
     az.ifPresent(value -> variables.put(JoinOptions.AZ_VARIABLE, value));
     clusterAddress.ifPresent(value -> variables.put(JoinOptions.ADDRESS_VARIABLE, value));
     peers.ifPresent(value -> variables.put(JoinOptions.PEERS_VARIABLE, value));
-    var options = JoinOptions.read(variables);
-    if (!parsed.isEmpty() && (options.joins() || az.isPresent() || clusterAddress.isPresent())) {
-      throw refused(
-          "found --roles together with --join, --peers, --az or --cluster-address, which are only for"
-              + " servers with all roles; describe this process in the key 'cluster' of its configuration");
+    roles.ifPresent(value -> variables.put(JoinOptions.ROLES_VARIABLE, value));
+    name.ifPresent(value -> variables.put(JoinOptions.NAME_VARIABLE, value));
+    if (rejoins) {
+      variables.put(JoinOptions.REJOIN_VARIABLE, "true");
     }
-    return options;
+    return JoinOptions.read(variables);
   }
 
   private static void checkOpenFiles() {
@@ -299,15 +297,13 @@ final class ServerCommand implements Callable<Integer> {
     }
   }
 
-  private int serve(NinebarkConfig settings, Set<ProcessRole> parsed) throws Exception {
-    if (parsed.isEmpty()) {
-      DataFolderMove.run(settings);
-    }
+  private int serve(NinebarkConfig settings) throws Exception {
+    DataFolderMove.run(settings);
     var signal = new StopSignal();
     try {
-      while (!serveUntilEnd(settings, parsed, signal)) {
+      while (!serveUntilEnd(settings, signal)) {
         // The drive with the index has failed, and the next start uses another drive. Or the first
-        // machine joins, and the next start is that of a member.
+        // machine joins, and the next start is that of a member. Or a member has a new address.
       }
     } finally {
       signal.closed();
@@ -316,36 +312,23 @@ final class ServerCommand implements Callable<Integer> {
   }
 
   /** Runs a store until it must end. Returns false if it must start again. */
-  private boolean serveUntilEnd(NinebarkConfig settings, Set<ProcessRole> parsed, StopSignal signal)
-      throws Exception {
+  private boolean serveUntilEnd(NinebarkConfig settings, StopSignal signal) throws Exception {
     var failure = new FailureHandler(signal);
-    try (var store =
-        parsed.isEmpty()
-            ? Store.start(
-                settings,
-                new Store.Growing(joinOptions, signal::restart),
-                environment,
-                InstantSource.system(),
-                failure)
-            : Store.startGateway(
-                ClusterIdentity.of(settings.cluster(), parsed), settings, environment, failure)) {
-      failure.store = Optional.of(store);
+    var growing = new Store.Growing(joinOptions, signal::restart);
+    try (var process =
+        ServerProcess.start(settings, growing, environment, InstantSource.system(), failure)) {
       signal.listen();
-      AddressFile.write(environment, store.adminAddress(), Optional.of(store.address()));
-      var out = spec.commandLine().getOut();
-      if (!quiet) {
-        out.print(StartupText.of(store, sinceStart(), Terminal.isPresent()));
-      }
-      out.flush();
-      if (!quiet && Profile.of(environment) == Profile.MINIO) {
-        // Earlier releases of MinIO print these lines on standard output, later ones on standard
-        // error.
-        for (var stream : List.of(out, spec.commandLine().getErr())) {
-          stream.append(StartupText.ofMinio(store)).flush();
+      switch (process) {
+        case Store store -> {
+          failure.store = Optional.of(store);
+          announce(store);
+        }
+        case BackendProcess backend -> {
+          AddressFile.write(environment, backend.adminAddress(), Optional.empty());
+          spec.commandLine().getOut().append(quiet ? "" : backend.startupText()).flush();
         }
       }
       ServiceManager.notifyReady(System.getenv());
-      Thread.ofVirtual().start(() -> logCodec(store));
       boolean isStopping = signal.await();
       if (isStopping) {
         LOG.info(
@@ -353,11 +336,28 @@ final class ServerCommand implements Callable<Integer> {
       } else {
         restartedMillis = ManagementFactory.getRuntimeMXBean().getUptime();
         if (failure.isRestarting.get()) {
-          store.abandonIndex();
+          failure.store.ifPresent(Store::abandonIndex);
         }
       }
       return isStopping;
     }
+  }
+
+  private void announce(Store store) throws IOException, ConfigException {
+    AddressFile.write(environment, store.adminAddress(), Optional.of(store.address()));
+    var out = spec.commandLine().getOut();
+    if (!quiet) {
+      out.print(StartupText.of(store, sinceStart(), Terminal.isPresent()));
+    }
+    out.flush();
+    if (!quiet && Profile.of(environment) == Profile.MINIO) {
+      // Earlier releases of MinIO print these lines on standard output, later ones on standard
+      // error.
+      for (var stream : List.of(out, spec.commandLine().getErr())) {
+        stream.append(StartupText.ofMinio(store)).flush();
+      }
+    }
+    Thread.ofVirtual().start(() -> logCodec(store));
   }
 
   /** Ends a store after a fatal error of its index: for a new start if a mirror has the index. */
@@ -380,46 +380,6 @@ final class ServerCommand implements Callable<Integer> {
         signal.restart(cause);
       }
     }
-  }
-
-  private int serveNode(NinebarkConfig settings, Set<ProcessRole> parsed) throws Exception {
-    var signal = new StopSignal();
-    try (var node = BackendProcess.start(settings, parsed, environment, signal::fail)) {
-      signal.listen();
-      AddressFile.write(environment, node.adminAddress(), Optional.empty());
-      var out = spec.commandLine().getOut();
-      if (!quiet) {
-        out.print(node.startupText());
-      }
-      out.flush();
-      ServiceManager.notifyReady(System.getenv());
-      var _ = signal.await();
-    } finally {
-      signal.closed();
-    }
-    return CommandLine.ExitCode.OK;
-  }
-
-  /** Returns the roles; none for a store in one process. */
-  private Set<ProcessRole> roles() throws ConfigException {
-    if (roles.equals(List.of(ALL))) {
-      return EnumSet.noneOf(ProcessRole.class);
-    }
-    var parsed = EnumSet.noneOf(ProcessRole.class);
-    for (var name : roles) {
-      parsed.add(
-          ProcessRole.parse(name)
-              .orElseThrow(
-                  () ->
-                      new ConfigException(
-                          "--roles",
-                          List.of("'" + name + "': expected all, gateway, index or storage"))));
-    }
-    if (parsed.contains(ProcessRole.GATEWAY) && parsed.contains(ProcessRole.STORAGE)) {
-      throw new ConfigException(
-          "--roles", List.of("found gateway and storage, expected 'all' or one of them"));
-    }
-    return parsed;
   }
 
   /** Logs the fastest codec, which is chosen after some encoding. */
@@ -550,11 +510,9 @@ final class ServerCommand implements Callable<Integer> {
         Optional.empty(), List.of(), Optional.empty(), Optional.of(address), List.of());
   }
 
-  private static void warnIfUnreachable(
-      NinebarkConfig settings, Profile profile, Set<ProcessRole> parsed) {
+  private static void warnIfUnreachable(NinebarkConfig settings, Profile profile) {
     var host = settings.listen().getHostString();
     if (profile != Profile.MACHINE
-        && (parsed.isEmpty() || parsed.contains(ProcessRole.GATEWAY))
         && (host.startsWith("127.") || host.equals("localhost") || host.equals("::1"))) {
       LOG.warn(
           "S3 is served on {}, which other containers and published ports do not reach; to change"

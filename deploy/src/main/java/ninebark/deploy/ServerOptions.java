@@ -6,7 +6,6 @@ import java.util.Optional;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.member.Membership;
 import picocli.CommandLine.Option;
 
 /**
@@ -19,8 +18,7 @@ final class ServerOptions {
       paramLabel = "FILE",
       description =
           "Configuration file of the server (default: /etc/ninebark/ninebark.yaml, if there is"
-              + " one). In a cluster with separate roles, use that of a gateway or an index"
-              + " replica.")
+              + "  one).")
   private Optional<Path> file = Optional.empty();
 
   @Option(
@@ -29,21 +27,12 @@ final class ServerOptions {
       description = "Data folder of the server (default: as in the configuration).")
   private Optional<Path> folder = Optional.empty();
 
-  /**
-   * Returns the server's configuration. For one of several equal machines, it includes the cluster,
-   * which such a machine keeps in its data folder instead of the file.
-   */
   NinebarkConfig config() throws IOException, ConfigException {
-    return Membership.configure(ConfigFile.ofServer(file, folder));
+    return ConfigFile.ofServer(file, folder);
   }
 
   /** Returns false if the user has given neither option. */
   boolean isPresent() {
     return file.isPresent() || folder.isPresent();
-  }
-
-  /** Returns the name by which an error refers to the configuration. */
-  String source() {
-    return file.map(Path::toString).orElse("configuration");
   }
 }

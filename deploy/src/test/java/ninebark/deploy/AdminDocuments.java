@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * StatusView.class}, because that is how the receiver reads them.
  */
 final class AdminDocuments {
-  private static final String READERS = ".*/ninebark/deploy/(admin/.*|\\w+Command)\\.class";
+  private static final String READERS = ".*/ninebark/deploy/(admin/.*|.*Command)\\.class";
 
   /** The type of each value by its path, such as {@code StatusView.disks.*.usedBytes}. */
   private final SortedMap<String, String> types = new TreeMap<>();

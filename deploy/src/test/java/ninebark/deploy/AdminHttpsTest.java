@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
@@ -21,7 +20,6 @@ import ninebark.deploy.admin.client.AdminClient;
 import ninebark.gateway.client.AdminConnection;
 import ninebark.gateway.client.ClientKey;
 import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,14 +36,8 @@ class AdminHttpsTest {
   void administrators_connect_by_https_from_here_and_from_elsewhere() throws Exception {
     var now = Instant.now();
     var authority = ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now);
-    var issued =
-        authority.issue(
-            folder,
-            "store",
-            Set.of(ProcessRole.GATEWAY),
-            List.of("localhost"),
-            Duration.ofDays(10),
-            now);
+    var issued = authority.issue(folder, "store", List.of("localhost"), Duration.ofDays(10), now);
+
     var tls =
         "tls: [{certificate: \"%s\", key: \"%s\"}]\n".formatted(issued.certificate(), issued.key());
     try (var store = TestStore.start(folder.resolve("data"), tls)) {

@@ -6,18 +6,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.client.LocalServer;
-import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.deploy.admin.cluster.LocalCluster;
 import ninebark.storagenode.fixture.Waiting;
-import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ProcessRole;
 
 /** Runs the packaged {@code ninebark cluster} as a user does. */
@@ -37,16 +35,9 @@ final class ClusterProcess implements AutoCloseable {
   /** Longer than a command waits for the processes that it starts. */
   private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
 
-  private static final List<String> MEMBERS = List.of("gateway-", "index-", "node-");
-
   private final Path folder;
   private final List<String> shape;
   private final List<String> java = StoreProcess.java();
-
-  /** Creates a cluster with one gateway that also has the only index replica. */
-  ClusterProcess(Path folder) {
-    this(folder, List.of("--replicas", "0", "--gateways", "1"));
-  }
 
   /**
    * @param shape options for the processes of a new cluster
@@ -85,6 +76,21 @@ final class ClusterProcess implements AutoCloseable {
     }
   }
 
+  List<String> members() throws IOException {
+    return members(_ -> true);
+  }
+
+  List<String> members(ProcessRole role) throws IOException {
+    return members(one -> ProcessRole.parseAll(one.roles()).contains(role));
+  }
+
+  List<String> members(Predicate<LocalCluster.Member> isWanted) throws IOException {
+    return LocalCluster.open(folder).members().stream()
+        .filter(isWanted)
+        .map(LocalCluster.Member::name)
+        .toList();
+  }
+
   /** Changes the configuration of a process for its next start. */
   void configure(String member, UnaryOperator<String> change) throws IOException {
     var file = folder(member).resolve("ninebark.yaml");
@@ -97,30 +103,6 @@ final class ClusterProcess implements AutoCloseable {
         folder.resolve("java-options"), "-XX:TieredStopAtLevel=4\n", StandardOpenOption.APPEND);
   }
 
-  /** Starts an empty server of the index, in the AZ of a lost one. Returns its address. */
-  String startReplacement(String lost, String name) throws IOException, InterruptedException {
-    var _ =
-        ClusterAuthority.open(folder.resolve("ca"))
-            .issue(
-                folder(name),
-                name,
-                Set.of(ProcessRole.INDEX),
-                List.of("localhost", "127.0.0.1"),
-                Duration.ofDays(1),
-                Instant.now());
-    var ports = FreePorts.find(2);
-    var address = "127.0.0.1:" + ports.getFirst();
-    Files.writeString(
-        folder(name).resolve("ninebark.yaml"),
-        Files.readString(folder(lost).resolve("ninebark.yaml"))
-            .replaceAll(lost + ", address: \"[^\"]+", name + ", address: \"" + address)
-            .replace(lost, name)
-            .replace(admin(lost), "127.0.0.1:" + ports.getLast())
-            .replace("cluster:\n", "cluster:\n  index-joins: true\n"));
-    run("start-node", name);
-    return address;
-  }
-
   /** Returns the folder of a process. */
   Path folder(String member) {
     return folder.resolve(member);
@@ -131,15 +113,15 @@ final class ClusterProcess implements AutoCloseable {
    * paused may be wrong.
    */
   String leader() throws Exception {
-    return leader("index-", "ninebark_index_leader");
+    return leader(ProcessRole.INDEX, "ninebark_index_leader");
   }
 
   /** Waits for a gateway that does the background work, and returns its name. */
   String backgroundLeader() throws Exception {
-    return leader("gateway-", "ninebark_background_leader");
+    return leader(ProcessRole.GATEWAY, "ninebark_background_leader");
   }
 
-  private String leader(String kind, String metric) throws Exception {
+  private String leader(ProcessRole kind, String metric) throws Exception {
     return Waiting.awaitValue(
         TIMEOUT,
         () -> "a leader among the processes " + kind,
@@ -156,7 +138,7 @@ final class ClusterProcess implements AutoCloseable {
   /** Returns the number of stripes that wait for repair, as reported by the gateways. */
   double incompleteStripes() throws IOException, InterruptedException {
     double lacking = 0;
-    for (var gateway : members("gateway-")) {
+    for (var gateway : members(ProcessRole.GATEWAY)) {
       lacking += metric(gateway, "ninebark_repair_queue");
       lacking += metric(gateway, "ninebark_repair_running");
     }
@@ -232,10 +214,8 @@ final class ClusterProcess implements AutoCloseable {
   /** Returns the metrics of all members, in the text format of Prometheus. */
   List<String> metrics() throws IOException {
     var metrics = new ArrayList<String>();
-    for (var kind : MEMBERS) {
-      for (var member : members(kind)) {
-        metrics.add(pages(member, TIMEOUT).page("/metrics").body());
-      }
+    for (var member : members()) {
+      metrics.add(pages(member, TIMEOUT).page("/metrics").body());
     }
     return metrics;
   }
@@ -243,12 +223,10 @@ final class ClusterProcess implements AutoCloseable {
   /** Returns where Prometheus finds the metrics of all members. */
   List<PrometheusServer.Target> metricsTargets() throws IOException {
     var targets = new ArrayList<PrometheusServer.Target>();
-    for (var kind : MEMBERS) {
-      for (var member : members(kind)) {
-        targets.add(
-            new PrometheusServer.Target(
-                admin(member), folder(member).resolve("data").resolve("metrics.token")));
-      }
+    for (var member : members()) {
+      targets.add(
+          new PrometheusServer.Target(
+              admin(member), folder(member).resolve("data").resolve("metrics.token")));
     }
     return targets;
   }

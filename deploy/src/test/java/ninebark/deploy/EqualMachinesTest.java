@@ -8,33 +8,23 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.client.AdminClient;
-import ninebark.deploy.admin.cluster.FreePorts;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.deploy.admin.restore.RestoreCommand;
-import ninebark.deploy.process.ClusterIndex;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.FirstMember;
+import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.membership.Membership;
+import ninebark.deploy.membership.MembershipFile;
 import ninebark.deploy.setup.config.ConfigFile;
-import ninebark.deploy.setup.member.FirstMember;
-import ninebark.deploy.setup.member.JoinOptions;
-import ninebark.deploy.setup.member.Membership;
-import ninebark.deploy.setup.member.MembershipFile;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.metadata.Query;
 import ninebark.storagenode.fixture.Pace;
@@ -58,7 +48,7 @@ class EqualMachinesTest {
 
   @BeforeEach
   void prepare() {
-    machines = new TestMachines(folder, () -> FreePorts.findConsecutive(TestMachines.PORT_COUNT));
+    machines = new TestMachines(folder);
   }
 
   @AfterEach
@@ -157,8 +147,7 @@ class EqualMachinesTest {
   /** Only the first server is given the addresses and the keys of the other store. */
   @Test
   @Tag("soak")
-  void backup_tier_replication_partitions_and_renewals_outlast_the_first_machine()
-      throws Exception {
+  void backup_tier_replication_and_partitions_outlast_the_first_machine() throws Exception {
     for (var name : List.of("a", "b", "c", "d")) {
       machines.configure(name, "lifecycle: {day-length: 10 min}\n");
     }
@@ -191,14 +180,13 @@ class EqualMachinesTest {
       // The new partition begins on these two machines, and must spread to the later ones.
       Waiting.await(TIMEOUT, () -> index("list", data("b")).contains("follows"));
       Waiting.await(TIMEOUT, () -> index("split", "kept/c", data("b")).startsWith("0 "));
-      assertThat(index("remove", "any", data("b"))).contains("ninebark node remove");
+
       machines.join("c", machines.invite("b"));
       awaitRedundancy("c");
 
       var first = Membership.read(folder.resolve("a")).orElseThrow().self().name();
       machines.stop("a");
-      awaitRenewal("b");
-      awaitRenewal("c");
+
       putOnDisksAndInTier("c", "later");
       Waiting.await(TIMEOUT, () -> findings("c").contains("invite --replace " + first));
       machines.join("d", machines.invite("c", "--replace=" + first));
@@ -240,9 +228,8 @@ class EqualMachinesTest {
     machines.joinSecond();
     machines.join("c", machines.invite("b"));
 
-    var cluster = Membership.configure(ConfigFile.read(folder.resolve("c.yaml"))).cluster();
-    var replicas = ClusterIndex.of(ClusterIdentity.of(cluster, Set.of()), cluster).orElseThrow();
-    try (var index = replicas.index(Optional.empty(), new SimpleMeterRegistry())) {
+    try (var identity = ClusterIdentity.read(folder.resolve("c"));
+        var index = identity.replicas().index(Optional.empty(), new SimpleMeterRegistry())) {
       Waiting.await(
           TIMEOUT,
           () -> {
@@ -303,59 +290,6 @@ class EqualMachinesTest {
             .isEqualTo(body(key));
       }
     }
-  }
-
-  /**
-   * Gives a running machine a certificate that is 60 days old, and waits until its disks and its
-   * index replica present a newer one than at its start.
-   */
-  private void awaitRenewal(String name) throws Exception {
-    var own = Membership.read(folder.resolve(name)).orElseThrow();
-    var ports = List.of(own.self().port(), own.self().replica().address().getPort());
-    var atStart = issuedAt(ports.getFirst());
-    assertThat(atStart).isAfter(Instant.EPOCH);
-    var _ =
-        own.keys()
-            .credentials(
-                folder.resolve(name).resolve(Membership.CERTIFICATES),
-                own.self().name(),
-                Instant.now().minus(Duration.ofDays(60)),
-                _ -> true);
-    for (int port : ports) {
-      Waiting.await(TIMEOUT, () -> issuedAt(port).isAfter(atStart));
-    }
-  }
-
-  /** Returns the beginning of the certificate that a port presents to a new connection. */
-  private static Instant issuedAt(int port) throws Exception {
-    Pace.pause(Duration.ofMillis(500));
-    var presented = new AtomicReference<X509Certificate>();
-    var recorder =
-        new X509TrustManager() {
-          @Override
-          public void checkServerTrusted(X509Certificate[] chain, String type)
-              throws CertificateException {
-            presented.set(chain[0]);
-            throw new CertificateException("only the certificate is needed");
-          }
-
-          @Override
-          public void checkClientTrusted(X509Certificate[] chain, String type)
-              throws CertificateException {
-            throw new CertificateException("this is a client");
-          }
-
-          @Override
-          public X509Certificate[] getAcceptedIssuers() {
-            return new X509Certificate[0];
-          }
-        };
-    var tls = SSLContext.getInstance("TLSv1.3");
-    tls.init(null, new TrustManager[] {recorder}, null);
-    try (var socket = (SSLSocket) tls.getSocketFactory().createSocket("127.0.0.1", port)) {
-      assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
-    }
-    return presented.get() == null ? Instant.EPOCH : presented.get().getNotBefore().toInstant();
   }
 
   /**

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.storagenode.fixture.Pace;
+import ninebark.storagenode.trust.ProcessRole;
 
 /** Faults of a cluster, each with a name, an injection and a way to heal it. */
 final class Faults {
@@ -52,23 +53,21 @@ final class Faults {
   Faults(ClusterProcess cluster, Random random) throws IOException {
     this.cluster = cluster;
     this.random = random;
-    for (var member : everyone()) {
+    for (var member : cluster.members()) {
       add("kill-" + member, () -> cluster.kill(member), () -> cluster.run("start-node", member));
     }
     for (int az = 1; az <= 4; az++) {
       killAz("az-" + az);
     }
+    killLeader();
     pauseLeader();
-    partition("partition-leader", cluster::leader, Reads.AVAILABLE);
-    partition("partition-leader-one-way", cluster::leader, Reads.AVAILABLE, "--one-way");
-    partition("partition-node", () -> "node-" + (1 + random.nextInt(8)), Reads.AVAILABLE);
-    partition(
-        "partition-node-one-way",
-        () -> "node-" + (1 + random.nextInt(8)),
-        Reads.AVAILABLE,
-        "--one-way");
-    partition(
-        "partition-gateway", () -> "gateway-" + (1 + random.nextInt(2)), Reads.AVAILABLE_ELSEWHERE);
+    // A machine with all roles loses its gateway's connections too.
+    var reads = cluster.members("machine-").isEmpty() ? Reads.AVAILABLE : Reads.AVAILABLE_ELSEWHERE;
+    partition("partition-leader", cluster::leader, reads);
+    partition("partition-leader-one-way", cluster::leader, reads, "--one-way");
+    partition("partition-node", () -> any(ProcessRole.STORAGE), reads);
+    partition("partition-node-one-way", () -> any(ProcessRole.STORAGE), reads, "--one-way");
+    partition("partition-gateway", () -> any(ProcessRole.GATEWAY), Reads.AVAILABLE_ELSEWHERE);
     slowDisks();
     fill();
     wipe();
@@ -80,27 +79,25 @@ final class Faults {
     return List.copyOf(all.values());
   }
 
-  private List<String> everyone() throws IOException {
-    var names = new ArrayList<String>();
-    for (var kind : List.of("node-", "index-", "gateway-")) {
-      names.addAll(cluster.members(kind));
-    }
-    return names;
-  }
-
-  /** Kills all nodes and replicas of an AZ at the same time. */
+  /** Kills all processes of an AZ at the same time. */
   private void killAz(String az) throws IOException {
-    var inside = new ArrayList<String>();
-    for (var member : everyone()) {
-      var config = Files.readString(cluster.folder(member).resolve("ninebark.yaml"));
-      if (config.contains("\n  az: " + az + "\n")) {
-        inside.add(member);
-      }
+    var inside = cluster.members(one -> one.az().equals(az));
+    if (inside.isEmpty()) {
+      return;
     }
     add(
         "kill-" + az,
         () -> cluster.kill(inside.toArray(String[]::new)),
         () -> cluster.run("start"));
+  }
+
+  private String any(ProcessRole role) throws IOException {
+    var members = cluster.members(role);
+    return members.get(random.nextInt(members.size()));
+  }
+
+  private void killLeader() {
+    add("kill-leader", () -> cluster.kill(cluster.leader()), () -> cluster.run("start"));
   }
 
   private void add(String name, Act inject, Act heal) {
@@ -139,10 +136,10 @@ final class Faults {
   }
 
   /** Slows down one node by a factor of thirty, without errors. */
-  private void slowDisks() {
+  private void slowDisks() throws IOException {
     var stopped = new AtomicBoolean();
     var limping = new ArrayList<Thread>();
-    var node = "node-" + (1 + random.nextInt(8));
+    var node = any(ProcessRole.STORAGE);
     Runnable pulse =
         () -> {
           try {
@@ -176,8 +173,8 @@ final class Faults {
   }
 
   /** Fills the file system of a disk with a file of another program. */
-  private void fill() {
-    var node = "node-" + (1 + random.nextInt(8));
+  private void fill() throws IOException {
+    var node = any(ProcessRole.STORAGE);
     add(
         "fill-disk",
         () -> {
@@ -205,8 +202,8 @@ final class Faults {
   }
 
   /** Replaces a disk by an empty one, which must not count as the old disk. */
-  private void wipe() {
-    var node = "node-" + (1 + random.nextInt(8));
+  private void wipe() throws IOException {
+    var node = any(ProcessRole.STORAGE);
     add(
         "wipe-disk",
         () -> {
@@ -219,13 +216,13 @@ final class Faults {
 
   /** Not a fault, but as sudden: a node is added under load. */
   private void addNode() throws Exception {
-    cluster.run("add-node", "az-1");
+    var added = cluster.run("add-node", "az-1").replaceAll("(?s).*(node-\\d+) is running.*", "$1");
     Await.await(
-        TIMEOUT, () -> cluster.metric("node-9", "ninebark_node_received_bytes_total") > 1 << 20);
+        TIMEOUT, () -> cluster.metric(added, "ninebark_node_received_bytes_total") > 1 << 20);
   }
 
   private void restartAll() throws Exception {
-    var order = everyone();
+    var order = new ArrayList<>(cluster.members());
     Collections.shuffle(order, random);
     System.out.println("all processes are killed and restarted in the order " + order);
     cluster.kill(order.toArray(String[]::new));

@@ -10,56 +10,50 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
+import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
-import org.junit.jupiter.api.AfterAll;
+import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Injects faults into a cluster under load, which has thirteen processes in the soak test.
- * Acknowledged writes must stay, deleted objects must not return, and every body must be correct.
- * Reads must stay available, writes must resume, and the history of each key must be linearizable.
+ * Injects faults into a cluster under load, with bodies of up to 6 MiB: into three machines with
+ * all roles, and into members with separate roles. Acknowledged writes must stay, deleted objects
+ * must not return, and every body must be correct. Reads must stay available, writes must resume,
+ * and the history of each key must be linearizable.
  *
  * <p>Needs root, for networks and file systems. {@code -Dninebark.fault=NAME} runs one fault,
  * {@code -Dninebark.seed=N} repeats its random choices.
  */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FaultsIT {
   private static final Duration RESUMED = Soak.latencyBound(Duration.ofSeconds(10));
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CALM = Duration.ofSeconds(30);
-  private static final List<String> SHAPE =
-      Soak.choose(
-          List.of(
-              "--azs=4", "--nodes=4", "--disks=4", "--replicas=3", "--gateways=2", "--networks"),
-          List.of("--azs=4", "--nodes=8", "--replicas=3", "--gateways=2", "--networks"));
 
-  /**
-   * A pause and a network partition. {@link ClusterIT} has crashes, and the soak test all faults.
-   */
-  private static final String IN_GATE = "pause-leader|partition-leader";
+  /** The gate has a few faults, and the soak test all. {@link ClusterIT} kills separate roles. */
+  enum Layout {
+    EQUAL_MACHINES("--machines=3", "pause-leader|partition-leader"),
+    SEPARATE_ROLES(
+        Soak.choose("--nodes=4 --disks=4", "--nodes=8") + " --replicas=3 --gateways=2",
+        "partition-leader");
+
+    final String shape;
+    final String inGate;
+
+    Layout(String shape, String inGate) {
+      this.shape = shape + " --networks";
+      this.inGate = inGate;
+    }
+  }
 
   private final long seed = Long.getLong("ninebark.seed", Soak.choose(1L, System.nanoTime()));
   private final SplittableRandom random = new SplittableRandom(seed);
   private final List<MixedLoad> loads = new ArrayList<>();
   private ClusterProcess cluster;
   private List<URI> endpoints;
-  private List<Faults.Fault> faults;
-
-  @BeforeAll
-  void start(@TempDir Path folder) throws Exception {
-    ClientTools.require("networks", canMakeNetworks());
-    System.out.println("replay with -Dninebark.seed=" + seed + " and -Dninebark.fault=NAME");
-    cluster = new ClusterProcess(folder.resolve("cluster"), SHAPE);
-    endpoints = cluster.startAll();
-    faults = new Faults(cluster, new Random(seed)).all();
-  }
 
   static boolean canMakeNetworks() throws InterruptedException {
     try {
@@ -72,17 +66,55 @@ class FaultsIT {
     }
   }
 
-  Stream<Faults.Fault> faults() {
-    var only = System.getProperty("ninebark.fault", Soak.choose(IN_GATE, ""));
-    var chosen = faults.stream().filter(fault -> fault.name().matches(only)).toList();
-    return (chosen.isEmpty() ? faults : chosen).stream();
+  @Test
+  void three_equal_machines_lose_no_data_and_stay_available(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
+    injectFaults(Layout.EQUAL_MACHINES, folder);
   }
 
-  @ParameterizedTest(name = "{0}")
-  @MethodSource("faults")
-  void no_data_is_lost_and_the_cluster_stays_available(Faults.Fault fault) throws Exception {
+  @Test
+  void members_with_separate_roles_lose_no_data_and_stay_available(
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
+    injectFaults(Layout.SEPARATE_ROLES, folder);
+  }
+
+  private void injectFaults(Layout layout, Path folder) throws Exception {
+    ClientTools.require("networks", canMakeNetworks());
+    System.out.printf(
+        "the logs are in %s; replay with -Dninebark.seed=%d and -Dninebark.fault=NAME%n",
+        folder, seed);
+    try (var started =
+        new ClusterProcess(folder.resolve("cluster"), List.of(layout.shape.split(" ")))) {
+      cluster = started;
+      endpoints = cluster.startAll();
+      var only = System.getProperty("ninebark.fault", Soak.choose(layout.inGate, ".*"));
+      var faults =
+          new Faults(cluster, new Random(seed))
+              .all().stream().filter(fault -> fault.name().matches(only)).toList();
+      assertThat(faults).as("faults named %s", only).isNotEmpty();
+      for (var fault : faults) {
+        if (!loads.isEmpty()) {
+          awaitRepairs();
+        }
+        inject(fault);
+      }
+      double packedBytes = 0;
+      for (var gateway : cluster.members(ProcessRole.GATEWAY)) {
+        packedBytes +=
+            cluster.pages(gateway, TIMEOUT).metric("ninebark_stripes_packed_bytes_total");
+      }
+      assertThat(packedBytes).as("uploads that were written as packs").isPositive();
+      // No later fault may restore or remove data of an earlier one.
+      for (var load : loads) {
+        assertThat(load.evaluate()).isEmpty();
+      }
+    }
+  }
+
+  private void inject(Faults.Fault fault) throws Exception {
     var load = MixedLoad.start(fault.name(), endpoints, random.split(), RESUMED);
     loads.add(load);
+    load.addPackWriters(random.split());
     goesOn(load, "before");
     try {
       fault.inject().run();
@@ -105,7 +137,6 @@ class FaultsIT {
       assertThat(load.failedReads()).isEmpty();
     }
     System.out.println(fault + ": " + load);
-    awaitRepairs();
   }
 
   /**
@@ -113,6 +144,16 @@ class FaultsIT {
    * repairs belong to aborted writes, and garbage collection removes them after the GC watermark.
    */
   private void awaitRepairs() throws Exception {
+    var gateway = cluster.pages(cluster.members(ProcessRole.GATEWAY).getFirst(), TIMEOUT);
+    // Shards on handoff disks must return first. A wiped disk keeps the cluster from saying so.
+    if (Waiting.holdsWithin(
+        TIMEOUT,
+        () -> {
+          Pace.pause(Duration.ofSeconds(1));
+          return gateway.page("/health/redundant").statusCode() == 200;
+        })) {
+      return;
+    }
     boolean isRepairing = true;
     while (isRepairing) {
       double before = cluster.incompleteStripes();
@@ -124,26 +165,18 @@ class FaultsIT {
   private static void goesOn(MixedLoad load, String when) throws Exception {
     long now = System.nanoTime();
     int reads = load.reads();
-    Await.await(TIMEOUT, () -> load.hasWrittenSince(now) && load.reads() > reads + 50);
+    Await.await(
+        TIMEOUT,
+        () ->
+            load.hasWrittenSince(now)
+                && load.hasWrittenPackSince(now)
+                && load.reads() > reads + 50);
     System.out.println(when + ": " + load);
   }
 
   /** The clients of a failed test would slow down all later ones. */
   @AfterEach
-  void stopClients() throws InterruptedException {
-    for (var load : loads) {
-      load.stop();
-    }
-  }
-
-  /** No later fault may restore or remove data of an earlier one. */
-  @AfterAll
-  void stop() throws Exception {
-    try (var _ = cluster) {
-      for (var load : loads) {
-        assertThat(load.evaluate()).isEmpty();
-        load.close();
-      }
-    }
+  void stopClients() {
+    loads.forEach(MixedLoad::close);
   }
 }

@@ -27,7 +27,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.TarWriter;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -148,11 +150,17 @@ class LargeClusterIT {
     lost = cluster.leader();
     cluster.kill(lost);
     long killed = System.nanoTime();
-    var address = cluster.startReplacement(lost, "index-4");
-    out.print(index("move", "--from", lost, "index-4", address, lost.replace("index", "az")));
-    assertThat(index("partitions").lines().filter(line -> line.matches("\\d+ .*")))
-        .hasSizeGreaterThan(1)
-        .allMatch(line -> line.endsWith("index-4") && !line.contains(lost));
+    cluster.run("add-node", "--roles=index", lost.replace("index", "az"));
+    var data = "--data=" + cluster.folder("gateway-1").resolve("data");
+    CommandOutput.printed(0, "node", "remove", lost, data);
+    Waiting.awaitAsserted(
+        TIMEOUT,
+        () -> {
+          Pace.pause(Duration.ofSeconds(2));
+          assertThat(index("partitions").lines().filter(line -> line.matches("\\d+ .*")))
+              .hasSizeGreaterThan(1)
+              .allMatch(line -> line.endsWith("index-4") && !line.contains(lost));
+        });
     note(
         "%s was killed; %.0f s later, index-4 had its replicas of %d partitions",
         lost, secondsSince(killed), splitCount() + 1);

@@ -19,7 +19,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -27,7 +26,6 @@ import javax.net.ssl.TrustManager;
 import ninebark.deploy.admin.cluster.FreePorts;
 import ninebark.storagenode.trust.AuthorityTrust;
 import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -83,13 +81,7 @@ final class MinioServer implements AutoCloseable {
     var now = Instant.now();
     var issued =
         ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now)
-            .issue(
-                folder,
-                "minio",
-                Set.of(ProcessRole.GATEWAY),
-                List.of("localhost", "127.0.0.1"),
-                Duration.ofDays(99),
-                now);
+            .issue(folder, "minio", List.of("localhost", "127.0.0.1"), Duration.ofDays(99), now);
 
     Files.copy(issued.certificate(), certificates.resolve("public.crt"));
     Files.copy(issued.key(), certificates.resolve("private.key"));

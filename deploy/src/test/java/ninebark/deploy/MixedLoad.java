@@ -38,6 +38,12 @@ final class MixedLoad implements AutoCloseable {
   /** From this size on, a stripe has a shard on every disk of its group. */
   private static final int LARGE = 300 << 10;
 
+  /** From this size on, an upload is written as a pack with the long-term code. */
+  private static final int PACKED = (4 << 20) + 1;
+
+  private static final Duration PACK_PACE = Duration.ofSeconds(1);
+  private static final Duration PACK_TIMEOUT = Duration.ofMinutes(1);
+
   private static final int WRITERS = 4;
   private static final int READERS = 2;
   private static final int CONTESTED_COUNT = 8;
@@ -54,6 +60,7 @@ final class MixedLoad implements AutoCloseable {
 
   private final String bucket;
   private final Duration readLimit;
+  private final List<URI> endpoints;
   private final List<S3Client> gateways;
   private final List<Thread> threads = new ArrayList<>();
   private final Map<String, KeyHistory> histories = new ConcurrentHashMap<>();
@@ -62,6 +69,7 @@ final class MixedLoad implements AutoCloseable {
   private final AtomicLong lastValue = new AtomicLong(KeyHistory.ABSENT);
   private final AtomicLong smallWritten = new AtomicLong(Long.MIN_VALUE);
   private final AtomicLong largeWritten = new AtomicLong(Long.MIN_VALUE);
+  private final AtomicLong packWritten = new AtomicLong(Long.MIN_VALUE);
   private final AtomicInteger reads = new AtomicInteger();
 
   /** True for the acknowledged uploads. */
@@ -96,8 +104,33 @@ final class MixedLoad implements AutoCloseable {
   private MixedLoad(String bucket, List<URI> endpoints, Duration readLimit) {
     this.bucket = bucket;
     this.readLimit = readLimit;
+    this.endpoints = endpoints;
     gateways =
         endpoints.stream().map(each -> StoreProcess.clientWithoutRetries(each, TIMEOUT)).toList();
+  }
+
+  /** Adds a patient client with bodies above 4 MiB to each gateway, which may block it for long. */
+  void addPackWriters(SplittableRandom random) {
+    for (var endpoint : endpoints) {
+      var choices = random.split();
+      threads.add(
+          Thread.ofPlatform()
+              .name("pack-client")
+              .start(
+                  () -> {
+                    try (var s3 = StoreProcess.clientWithoutRetries(endpoint, PACK_TIMEOUT)) {
+                      repeat(() -> writePack(s3, choices));
+                    }
+                  }));
+    }
+  }
+
+  private void writePack(S3Client s3, SplittableRandom choices) {
+    long value = lastValue.incrementAndGet();
+    var key = choices.nextInt(3) == 0 ? contested(choices) : "once-" + value;
+    put(s3, key, new Step.Write(value), value, "", PACKED + choices.nextInt(2 << 20));
+    written.add(key);
+    Pace.pause(PACK_PACE);
   }
 
   private void repeat(Runnable work) {
@@ -153,7 +186,10 @@ final class MixedLoad implements AutoCloseable {
   }
 
   private void put(S3Client s3, String key, Step step, long value, String expected) {
-    int size = SIZES[(int) (value % SIZES.length)];
+    put(s3, key, step, value, expected, SIZES[(int) (value % SIZES.length)]);
+  }
+
+  private void put(S3Client s3, String key, Step step, long value, String expected, int size) {
     var body = Bodies.of(value, size);
     var md5 = Bodies.md5(body);
     values.put(md5, value);
@@ -178,7 +214,8 @@ final class MixedLoad implements AutoCloseable {
             history(key));
     if (acknowledged) {
       uploads.put(upload(key, md5), true);
-      (size < LARGE ? smallWritten : largeWritten).accumulateAndGet(called, Math::max);
+      (size < LARGE ? smallWritten : size < PACKED ? largeWritten : packWritten)
+          .accumulateAndGet(called, Math::max);
     }
   }
 
@@ -279,6 +316,10 @@ final class MixedLoad implements AutoCloseable {
   /** Returns true if a small and a large write that started after this time were acknowledged. */
   boolean hasWrittenSince(long moment) {
     return smallWritten.get() - moment > 0 && largeWritten.get() - moment > 0;
+  }
+
+  boolean hasWrittenPackSince(long moment) {
+    return packWritten.get() - moment > 0;
   }
 
   int reads() {

@@ -113,7 +113,7 @@ class ModuleDependenciesTest {
           "lifecycle",
           List.of("", "access rules", "pack", "garbage", "archive", "backup", "tier"),
           "deploy",
-          List.of("setup", "admin", "process", ""));
+          List.of("setup", "admin membership", "process", ""));
 
   @TestFactory
   Stream<DynamicTest> inside_a_module_a_layer_depends_on_lower_layers_only() {
@@ -283,14 +283,7 @@ class ModuleDependenciesTest {
             entry("RedisStream", "DestinationKind"));
     // These reserve ports, accept connections, or reach only the processes of this store.
     var withinCluster =
-        List.of(
-            "ClientChannel",
-            "FreePorts",
-            "JoinClient",
-            "JoinServer",
-            "MemberPort",
-            "NodeClient",
-            "LocalClient");
+        List.of("ClientChannel", "FreePorts", "MemberPort", "NodeClient", "LocalClient");
 
     assertThat(usersOf(type -> CONNECTING.matcher(type.getName()).matches()))
         .containsExactlyInAnyOrderElementsOf(

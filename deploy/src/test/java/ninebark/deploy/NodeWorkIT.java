@@ -38,7 +38,7 @@ class NodeWorkIT {
 
   /** Six nodes with four drives in three AZs, one index replica and two gateways. */
   private static final LocalCluster.Shape SHAPE =
-      new LocalCluster.Shape(3, 6, 4, 1, 2, true, false);
+      new LocalCluster.Shape(3, 0, 6, 4, 1, 2, true, false);
 
   private static final String BUCKET = "data";
   private static final int OBJECT_COUNT = 120;

@@ -8,8 +8,10 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.restore.RestoreCommand;
@@ -40,7 +42,8 @@ final class ReleaseSample implements AutoCloseable {
 
   // The folders store these ports. Neither other tests nor the system choose them.
   private static final int PROVIDER_PORT = 19_410;
-  private static final List<Integer> CLUSTER_PORTS = List.of(19_411, 19_412, 19_413);
+  private static final int CONFIGURED_INDEX_PORT = 19_411;
+  private static final int FIRST_CLUSTER_PORT = 19_420;
   private static final int FIRST_MACHINE_PORT = 19_414;
 
   private static final Duration TURN_TIMEOUT = Duration.ofMinutes(15);
@@ -111,7 +114,45 @@ final class ReleaseSample implements AutoCloseable {
   }
 
   TestCluster startCluster() throws Exception {
-    return new TestCluster(file("cluster"), settings(), TestStore.KEYS, CLUSTER_PORTS);
+    return new TestCluster(
+        file("cluster"),
+        settings(),
+        TestStore.KEYS,
+        machinesIn(folder, FIRST_CLUSTER_PORT),
+        InstantSource.system());
+  }
+
+  /** Returns the processes of the cluster with the files that they had until release 0.2.0. */
+  TestMachines configuredCluster() throws IOException {
+    var machines = machinesIn(folder, FIRST_CLUSTER_PORT);
+    machines.setEnvironment("cluster", TestStore.KEYS);
+    for (var one : TestCluster.founders("cluster")) {
+      machines.configure(
+          one.folder(),
+          """
+          cluster:
+            id: %s
+            node: %s
+            az: %s
+            credentials: "%s"
+            index-replicas: [{name: gateway-1, address: "127.0.0.1:%d", az: az-1}]
+            nodes: [{name: node-1, address: "127.0.0.1:19412"}, {name: node-2, address: "127.0.0.1:19413"}]
+          %s
+          """
+              .formatted(
+                  new UUID(1, CONFIGURED_INDEX_PORT),
+                  one.name(),
+                  one.az(),
+                  file("cluster-cluster/credentials"),
+                  CONFIGURED_INDEX_PORT,
+                  settings()));
+    }
+    return machines;
+  }
+
+  private static TestMachines machinesIn(Path folder, int firstPort) {
+    var port = new AtomicInteger(firstPort);
+    return new TestMachines(folder, () -> port.getAndAdd(TestMachines.PORT_COUNT));
   }
 
   TestStore startHeldServer() throws Exception {
@@ -121,9 +162,7 @@ final class ReleaseSample implements AutoCloseable {
 
   /** Returns the equal machines, none of which is started yet. */
   TestMachines machines() throws IOException {
-    var port = new AtomicInteger(FIRST_MACHINE_PORT);
-    return new TestMachines(
-        Files.createDirectories(file("machines")), () -> port.getAndAdd(TestMachines.PORT_COUNT));
+    return machinesIn(Files.createDirectories(file("machines")), FIRST_MACHINE_PORT);
   }
 
   /** Starts a new store beside the sample, and restores the tier and the backup as after a loss. */
@@ -195,6 +234,7 @@ final class ReleaseSample implements AutoCloseable {
         "--exclude=LOG*",
         "--exclude=server.yaml",
         "--exclude=held.yaml",
+        "--exclude=cluster.yaml",
         "--exclude=?.yaml",
         "--exclude=*-?.yaml",
         "-C",

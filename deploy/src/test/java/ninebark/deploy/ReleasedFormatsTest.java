@@ -1,12 +1,22 @@
 package ninebark.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.Membership;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -76,10 +86,58 @@ class ReleasedFormatsTest {
   @MethodSource(ReleaseSample.ALL)
   void a_cluster_with_a_split_index_does_so_too(String release) throws Exception {
     var contents = unpack(release, "cluster");
+    if (!ClusterIdentity.existsIn(sample.file("cluster"))) {
+      convertWithInterruptions();
+    }
     try (var cluster = sample.startCluster()) {
       assertThat(cluster.index.partitions()).hasSizeGreaterThan(1);
       contents.assertAt(cluster.endpoint());
       contents.assertWritableAt(cluster.endpoint());
+    }
+  }
+
+  /** Converts a configured cluster, and stops each kind of process in the middle of that. */
+  private void convertWithInterruptions() throws Exception {
+    var first = "cluster-cluster/node-1";
+    var second = "cluster-cluster/node-2";
+    try (var machines = sample.configuredCluster()) {
+      var options = machines.optionsOf(TestCluster.founders("cluster"));
+      for (var name : options.keySet()) {
+        assertThatThrownBy(() -> machines.start(name, Map.of()))
+            .hasMessageContaining("Nothing was changed");
+        assertThat(Membership.read(sample.file(name))).isEmpty();
+      }
+      var alone = new HashMap<>(options.get("cluster"));
+      alone.put(JoinOptions.PEERS_VARIABLE, alone.get(JoinOptions.ADDRESS_VARIABLE));
+      // With all peers named, the gateway waits as the node does.
+      for (var name : List.of("cluster", first)) {
+        var waiting =
+            Thread.ofPlatform()
+                .start(
+                    () -> {
+                      var _ = catchThrowable(() -> machines.start(name, options.get(name)));
+                    });
+        Waiting.await(StoreProcess.TIMEOUT, () -> Membership.read(sample.file(name)).isPresent());
+        waiting.interrupt();
+        waiting.join();
+      }
+      var beforeReply = machines.membership(first);
+      machines.start("cluster", alone);
+      machines.start(first, options.get(first));
+
+      // All stop when one node has been admitted but has not saved that, and the other has not
+      // begun.
+      machines.stop(first);
+      machines.stop("cluster");
+      beforeReply.write(sample.file(first));
+      machines.startTogether(options);
+
+      assertThat(machines.membership("cluster").machines().members())
+          .extracting(Machine::name)
+          .containsExactly("gateway-1", "node-1", "node-2");
+      assertThat(machines.membership(second).keys().authorityKey()).isEmpty();
+      assertThat(CommandOutput.printed(0, "upgrade", "status", "--data=" + sample.file("cluster")))
+          .contains("No upgrade is in progress");
     }
   }
 

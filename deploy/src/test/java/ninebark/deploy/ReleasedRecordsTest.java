@@ -38,9 +38,10 @@ class ReleasedRecordsTest {
   /** The JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
       List.of(
-          "deploy.setup.member.Applicant",
-          "deploy.setup.member.MemberReply",
-          "deploy.setup.member.Membership",
+          "deploy.membership.Applicant",
+          "deploy.membership.Greeting",
+          "deploy.membership.MemberReply",
+          "deploy.membership.Membership",
           "gateway.access.identities.IamResource",
           "gateway.access.identities.IamResource$Kind",
           "gateway.access.identities.ReplicatedIdentities$Group",

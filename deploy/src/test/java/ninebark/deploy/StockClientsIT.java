@@ -11,13 +11,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -55,14 +53,8 @@ class StockClientsIT {
     var now = Instant.now();
     var issuer = ClusterAuthority.init(folder.resolve("authority"), new UUID(1, 1), now);
     authority = issuer.certificateFile();
-    var issued =
-        issuer.issue(
-            folder,
-            "store",
-            Set.of(ProcessRole.GATEWAY),
-            List.of("127.0.0.1"),
-            Duration.ofDays(1),
-            now);
+    var issued = issuer.issue(folder, "store", List.of("127.0.0.1"), Duration.ofDays(1), now);
+
     secureStore =
         StoreProcess.launch(
             folder.resolve("secure-data"),

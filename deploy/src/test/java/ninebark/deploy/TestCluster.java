@@ -7,21 +7,13 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import ninebark.deploy.admin.cluster.FreePorts;
-import ninebark.deploy.process.BackendProcess;
-import ninebark.deploy.process.ClusterIndex;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.ClusterIndex;
 import ninebark.deploy.process.Store;
-import ninebark.deploy.setup.config.ConfigFile;
-import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.credentials.RootKey;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
@@ -30,7 +22,6 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.metadata.raft.PartitionedIndex;
-import ninebark.storagenode.trust.ProcessRole;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -38,12 +29,9 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 
 /** A cluster in the JVM of the test: two storage nodes, and a gateway with the index. */
 final class TestCluster implements AutoCloseable {
-  /** Those of each cluster, which needs them again after a restart. */
-  private static final Map<Path, List<Integer>> PORTS = new HashMap<>();
-
-  private final Path folder;
-  private final List<Integer> ports;
-  private final List<BackendProcess> nodes = new ArrayList<>();
+  private final TestMachines machines;
+  private final ClusterIdentity identity;
+  private final String gatewayFolder;
   final Store gateway;
   final ClusterIndex replicas;
 
@@ -57,82 +45,49 @@ final class TestCluster implements AutoCloseable {
    * @param yaml configuration of the gateway besides the cluster and the addresses
    */
   TestCluster(Path data, String yaml, Map<String, String> environment) throws Exception {
-    this(data, yaml, environment, portsOf(data));
-  }
-
-  static List<Integer> portsOf(Path data) throws IOException {
-    PORTS.putIfAbsent(data, FreePorts.find(3));
-    return PORTS.get(data);
+    this(data, yaml, environment, new TestMachines(data.getParent()), InstantSource.system());
   }
 
   /**
-   * @param ports of the index replica, and of the two storage nodes
+   * @param machines those of the folder that contains {@code data}
    */
-  TestCluster(Path data, String yaml, Map<String, String> environment, List<Integer> ports)
-      throws Exception {
-    this(data, yaml, environment, ports, InstantSource.system());
-  }
-
   TestCluster(
       Path data,
       String yaml,
       Map<String, String> environment,
-      List<Integer> ports,
+      TestMachines machines,
       InstantSource clock)
       throws Exception {
-    this.ports = ports;
-    folder = Files.createDirectories(data.resolveSibling(data.getFileName() + "-cluster"));
-    if (Files.notExists(folder.resolve("node-1"))) {
-      var _ =
-          RootKey.of(environment, folder.resolve(RootKey.FILE), Optional.empty()).obtain(() -> {});
+    this.machines = machines;
+    gatewayFolder = data.getFileName().toString();
+    var folder = Files.createDirectories(data.resolveSibling(gatewayFolder + "-cluster"));
+    var founders = founders(gatewayFolder);
+    founders.forEach(one -> machines.configure(one.folder(), "cluster: {disk-count: 2}\n"));
+    machines.configure(
+        gatewayFolder,
+        "cluster:\n  credentials: \"%s\"\n%s".formatted(folder.resolve("credentials"), yaml));
+    machines.setEnvironment(gatewayFolder, environment);
+    machines.setClock(gatewayFolder, clock);
+    if (ClusterIdentity.existsIn(data)) {
+      for (var one : founders.reversed()) {
+        machines.start(one.folder(), Map.of());
+      }
+    } else {
+      machines.found(founders);
     }
-    for (int az = 1; az <= 2; az++) {
-      var name = "node-" + az;
-      var listen = "  listen: \"127.0.0.1:" + ports.get(az) + "\"\n";
-      nodes.add(
-          BackendProcess.start(
-              config(name, az, folder.resolve(name), listen),
-              EnumSet.of(ProcessRole.STORAGE),
-              Map.of(),
-              TestStore::fail));
-    }
-    var config = config("gateway-1", 1, data, yaml);
-    var identity =
-        ClusterIdentity.of(config.cluster(), EnumSet.of(ProcessRole.GATEWAY, ProcessRole.INDEX));
-    gateway = Store.startGateway(identity, config, environment, clock, TestStore::fail);
-    replicas = ClusterIndex.of(identity, config.cluster()).orElseThrow();
+    gateway = machines.store(gatewayFolder);
+    identity = ClusterIdentity.read(data);
+    replicas = identity.replicas();
     index = replicas.index(Optional.empty(), clock, new SimpleMeterRegistry());
     splitter = new Splitter(index, replicas.group().replicas());
   }
 
-  private NinebarkConfig config(String name, int az, Path data, String more) throws Exception {
-    var file = folder.resolve(name + ".yaml");
-    Files.writeString(
-        file,
-        """
-        data: "%s"
-        listen: "127.0.0.1:0"
-        admin: "127.0.0.1:0"
-        cluster:
-          id: %s
-          node: %s
-          az: az-%d
-          credentials: "%s"
-          index-replicas: [{name: gateway-1, address: "127.0.0.1:%d", az: az-1}]
-          nodes: [{name: node-1, address: "127.0.0.1:%d"}, {name: node-2, address: "127.0.0.1:%d"}]
-        %s
-        """
-            .formatted(
-                data,
-                new UUID(1, ports.getFirst()),
-                name,
-                az,
-                folder.resolve("credentials"),
-                ports.get(0),
-                ports.get(1),
-                ports.get(2),
-                more));
-    return ConfigFile.read(file);
+  /** Returns the members of the cluster whose gateway has this data folder. */
+  static List<TestMachines.Founder> founders(String data) {
+    return List.of(
+        new TestMachines.Founder(data, "gateway-1", "az-1", "gateway,index"),
+        new TestMachines.Founder(data + "-cluster/node-1", "node-1", "az-1", "storage"),
+        new TestMachines.Founder(data + "-cluster/node-2", "node-2", "az-2", "storage"));
   }
 
   URI endpoint() {
@@ -184,8 +139,9 @@ final class TestCluster implements AutoCloseable {
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     } finally {
-      gateway.close();
-      nodes.forEach(BackendProcess::close);
+      identity.close();
+      machines.stop(gatewayFolder);
+      machines.close();
     }
   }
 }

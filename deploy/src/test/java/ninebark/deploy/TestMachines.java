@@ -1,11 +1,15 @@
 package ninebark.deploy;
 
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,29 +19,36 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.Membership;
+import ninebark.deploy.process.ServerProcess;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.HostPort;
-import ninebark.deploy.setup.member.JoinOptions;
 import ninebark.storagenode.fixture.Waiting;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
- * The machines of a cluster, each with all roles, which run in the process of a test. Each has a
- * name, which is also that of its data folder.
+ * The machines of a cluster, which run in the process of a test. Each has a name, which is also
+ * that of its data folder.
  */
 final class TestMachines implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** The number of consecutive ports of one machine. */
-  static final int PORT_COUNT = 3;
+  static final int PORT_COUNT = Machine.PORT_COUNT;
 
   private final Path folder;
   private final Callable<Integer> firstPorts;
-  private final Map<String, Store> running = new ConcurrentHashMap<>();
+  private final Map<String, ServerProcess> running = new ConcurrentHashMap<>();
   private final Map<String, String> settings = new ConcurrentHashMap<>();
   private final Map<String, InstantSource> clocks = new ConcurrentHashMap<>();
+  private final Map<String, Map<String, String>> environments =
+      new ConcurrentHashMap<>(Map.of("a", TestStore.KEYS));
   private final CountDownLatch restart = new CountDownLatch(1);
 
   /**
@@ -48,9 +59,17 @@ final class TestMachines implements AutoCloseable {
     this.firstPorts = firstPorts;
   }
 
+  TestMachines(Path folder) {
+    this(folder, () -> FreePorts.findConsecutive(PORT_COUNT));
+  }
+
   /** Sets the further configuration with which a machine starts. */
   void configure(String name, String yaml) {
     settings.put(name, yaml);
+  }
+
+  void setEnvironment(String name, Map<String, String> environment) {
+    environments.put(name, environment);
   }
 
   /** Sets the wall clock with which a machine starts. */
@@ -83,25 +102,78 @@ final class TestMachines implements AutoCloseable {
     startTogether("a", "b");
   }
 
-  void startTogether(String first, String second) throws Exception {
+  void startTogether(String... names) throws Exception {
+    startTogether(Stream.of(names).collect(Collectors.toMap(name -> name, _ -> Map.of())));
+  }
+
+  /** Starts machines at the same time, each with its options. */
+  void startTogether(Map<String, Map<String, String>> options) throws Exception {
     try (var threads = Executors.newCachedThreadPool()) {
       var starts = new ExecutorCompletionService<Void>(threads);
-      for (var name : List.of(first, second)) {
+      for (var one : options.entrySet()) {
         var _ =
             starts.submit(
                 () -> {
-                  start(name, Map.of());
+                  start(one.getKey(), one.getValue());
                   return null;
                 });
       }
       try {
-        starts.take().get();
-        starts.take().get();
+        for (int count = 0; count < options.size(); count++) {
+          Objects.requireNonNull(
+                  starts.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "a start hangs")
+              .get();
+        }
       } finally {
-        // If one start has failed, the other would wait for ever.
+        // If one start has failed, the others would wait for ever.
         threads.shutdownNow();
       }
     }
+  }
+
+  /**
+   * @param folder the name of the machine in this class
+   * @param name its name in the cluster
+   */
+  record Founder(String folder, String name, String az, String roles) {
+    /** Returns a machine whose name ends with the number of its AZ. */
+    static Founder of(String name, String roles) {
+      return new Founder(name, name, "az-" + name.charAt(name.length() - 1), roles);
+    }
+  }
+
+  /** Returns the options with which machines form a cluster; the first needs the role index. */
+  Map<String, Map<String, String>> optionsOf(List<Founder> founders) throws Exception {
+    var addresses = new ArrayList<String>();
+    while (addresses.size() < founders.size()) {
+      addresses.add(nextAddress());
+    }
+    var options = new HashMap<String, Map<String, String>>();
+    for (int at = 0; at < founders.size(); at++) {
+      var one = founders.get(at);
+      options.put(
+          one.folder,
+          Map.of(
+              JoinOptions.NAME_VARIABLE,
+              one.name,
+              JoinOptions.AZ_VARIABLE,
+              one.az,
+              JoinOptions.ROLES_VARIABLE,
+              one.roles,
+              JoinOptions.ADDRESS_VARIABLE,
+              addresses.get(at),
+              JoinOptions.PEERS_VARIABLE,
+              at == 0 ? String.join(",", addresses) : addresses.getFirst(),
+              JoinOptions.SECRET_VARIABLE,
+              "secret".repeat(6)));
+    }
+    return options;
+  }
+
+  /** Lets empty machines form a cluster. */
+  void found(List<Founder> founders) throws Exception {
+    environments.putIfAbsent(founders.getFirst().folder, TestStore.KEYS);
+    startTogether(optionsOf(founders));
   }
 
   String nextAddress() throws Exception {
@@ -117,13 +189,14 @@ final class TestMachines implements AutoCloseable {
 
   /** Only the first server gets the keys of the root account; the others must receive them. */
   void start(String name, Map<String, String> options) throws Exception {
-    var yaml = TestStore.FEW_DISKS + settings.getOrDefault(name, "");
+    var own = settings.getOrDefault(name, "");
+    var yaml = (own.contains("topology:") ? "" : TestStore.FEW_DISKS) + own;
     running.put(
         name,
-        Store.start(
+        ServerProcess.start(
             TestStore.configure(folder.resolve(name), yaml),
             new Store.Growing(JoinOptions.read(options), restart::countDown),
-            name.equals("a") ? TestStore.KEYS : Map.of(),
+            environments.getOrDefault(name, Map.of()),
             clocks.getOrDefault(name, InstantSource.system()),
             TestStore::fail));
   }
@@ -143,11 +216,19 @@ final class TestMachines implements AutoCloseable {
 
   /** Returns a client that retries as long as the index may need to elect a leader. */
   S3Client client(String name) {
-    var endpoint = URI.create("http://" + HostPort.format(running.get(name).address()));
+    var endpoint = URI.create("http://" + HostPort.format(store(name).address()));
     var retries = AwsRetryStrategy.standardRetryStrategy().toBuilder().maxAttempts(20).build();
     return StoreProcess.builder(endpoint, TIMEOUT)
         .overrideConfiguration(more -> more.retryStrategy(retries))
         .build();
+  }
+
+  Store store(String name) {
+    return (Store) running.get(name);
+  }
+
+  Membership membership(String name) throws IOException {
+    return Membership.read(folder.resolve(name)).orElseThrow();
   }
 
   AdminPages pages(String name) {
@@ -161,7 +242,7 @@ final class TestMachines implements AutoCloseable {
 
   @Override
   public void close() {
-    running.values().parallelStream().forEach(Store::close);
+    running.values().parallelStream().forEach(ServerProcess::close);
     running.clear();
   }
 }

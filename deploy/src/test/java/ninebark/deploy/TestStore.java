@@ -9,7 +9,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminClient;
@@ -22,7 +21,6 @@ import ninebark.gateway.client.ClientKey;
 import ninebark.metadata.fixture.Splitter;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
@@ -103,7 +101,8 @@ public final class TestStore implements AutoCloseable {
       Path data, String yaml, Map<String, String> environment, InstantSource clock)
       throws Exception {
     if (Splitter.IS_REQUESTED) {
-      var cluster = new TestCluster(data, yaml, environment, TestCluster.portsOf(data), clock);
+      var cluster =
+          new TestCluster(data, yaml, environment, new TestMachines(data.getParent()), clock);
       return new TestStore(cluster.gateway, Optional.of(cluster));
     }
     return start(configure(data, yaml), environment, clock);
@@ -136,13 +135,8 @@ public final class TestStore implements AutoCloseable {
     var now = Instant.now();
     var issued =
         ClusterAuthority.init(folder.resolve("ca"), new UUID(1, 1), now)
-            .issue(
-                folder,
-                "store",
-                Set.of(ProcessRole.GATEWAY),
-                List.of("localhost"),
-                Duration.ofDays(99),
-                now);
+            .issue(folder, "store", List.of("localhost"), Duration.ofDays(99), now);
+
     return "tls: [{certificate: \"%s\", key: \"%s\"}]\n"
         .formatted(issued.certificate(), issued.key());
   }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.cluster.FreePorts;
-import ninebark.deploy.setup.member.Membership;
+import ninebark.deploy.membership.Membership;
 import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

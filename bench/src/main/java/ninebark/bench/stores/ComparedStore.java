@@ -5,11 +5,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import ninebark.bench.drives.DriveServer;
 import ninebark.storagenode.trust.ClusterAuthority;
-import ninebark.storagenode.trust.ProcessRole;
 
 /** A store that the benchmark can start: a build of Ninebark, or a peer. */
 public interface ComparedStore {
@@ -42,7 +40,6 @@ public interface ComparedStore {
         .issue(
             folder.resolve("certificates"),
             "server",
-            Set.of(ProcessRole.GATEWAY),
             List.of("localhost", "127.0.0.1"),
             Duration.ofDays(30),
             Instant.now());

@@ -9,19 +9,19 @@ record DataFolderScrub(StoreData data) implements IndexInspector {
   @Override
   public Inspection inspect() throws IOException {
     data.secrets().ifPresent(SecretFiles::scrub);
-    if (data.replica.isEmpty()) {
+    if (data.backend.replica().isEmpty()) {
       return new Inspection(0, List.of());
     }
-    var found = data.replica.get().inspect();
+    var found = data.backend.replica().get().inspect();
     // A damaged replica cannot repair its mirrors, and the next start needs what is left of them.
-    if (found.damage().isEmpty() && data.mirrors.isPresent()) {
-      data.mirrors.get().scrub();
+    if (found.damage().isEmpty() && data.mirrors().isPresent()) {
+      data.mirrors().get().scrub();
     }
     return found;
   }
 
   @Override
   public boolean hasFoundDamage() {
-    return data.replica.filter(IndexInspector::hasFoundDamage).isPresent();
+    return data.backend.replica().filter(IndexInspector::hasFoundDamage).isPresent();
   }
 }

@@ -10,16 +10,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.admin.status.ShareReport;
-import ninebark.deploy.setup.member.Machine;
+import ninebark.deploy.membership.Machine;
 import ninebark.gateway.access.identities.Identities;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.AllBuckets;
+import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,7 +83,7 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
       var rows =
           data.index.query(new Query.ListReports(ROWS)).stream()
               .collect(Collectors.toMap(Report::name, Report::text));
-      if (data.member.isPresent()) {
+      if (data.member().isPresent()) {
         exchangeReports(rows);
       }
       followBackup(rows);
@@ -102,14 +104,27 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
     isUpgrading =
         reports.size() < members().size()
             && data.index.query(new Query.ReadFeatureLevel()) < REPORTING_LEVEL;
-    var own = data.secrets().orElseThrow().report();
-    if (!own.equals(reports.get(ownName()))) {
-      Reports.save(data.index, SHARES + ownName(), AdminJson.write(own));
+    var own = data.secrets().map(SecretFiles::report);
+    if (own.isPresent() && !own.get().equals(reports.get(ownName()))) {
+      publish(data.index, ownName(), own.get());
     }
     if (reports.values().stream().anyMatch(other -> other.keyVersionCount() > versionCount())) {
       // An idle member would otherwise learn of a rotation only with its next request.
       var _ = identities.refresh();
     }
+  }
+
+  /** Writes the report of a member into the index, unless it is there already. */
+  static void publish(Index index, String name, ShareReport report) throws IOException {
+    Reports.update(
+        index,
+        rows -> {
+          if (!rows.get(SHARES + name)
+              .map(text -> AdminJson.read(text, ShareReport.class))
+              .equals(Optional.of(report))) {
+            rows.put(SHARES + name, AdminJson.write(report));
+          }
+        });
   }
 
   private void followBackup(Map<String, String> rows) throws IOException {
@@ -150,14 +165,15 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
   }
 
   private List<String> members() {
-    return data.member.stream()
-        .flatMap(own -> own.file.get().machines().members().stream())
+    return data.member().stream()
+        .flatMap(own -> own.machines().members(ProcessRole.STORAGE).stream())
+        .filter(Machine::holdsKeys)
         .map(Machine::name)
         .toList();
   }
 
   private String ownName() {
-    return data.member.map(own -> own.identity.node()).orElse(ShareReport.SINGLE_SERVER);
+    return data.member().map(own -> own.self().name()).orElse(ShareReport.SINGLE_SERVER);
   }
 
   private int versionCount() {

@@ -8,17 +8,14 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
 import java.time.Instant;
-import java.util.Optional;
 import java.util.function.Supplier;
-import ninebark.deploy.setup.plan.ClusterIdentity;
-import ninebark.storagenode.trust.ClusterSecurity;
 
 /** Metrics that all processes have: those of the Java runtime, and the expiry of certificates. */
 final class ProcessMetrics {
   private ProcessMetrics() {}
 
-  static void bind(MeterRegistry meters, Optional<ClusterIdentity> membership) {
-    if (membership.isEmpty()) {
+  static void bind(MeterRegistry meters, StorePlace place) {
+    if (place instanceof StorePlace.SingleServer) {
       // The nodes and AZs of a single server are only names, which would mislead its operator.
       meters.config().meterFilter(MeterFilter.ignoreTags("node", "az"));
     }
@@ -26,20 +23,16 @@ final class ProcessMetrics {
     new ProcessorMetrics().bindTo(meters);
     new FileDescriptorMetrics().bindTo(meters);
     new UptimeMetrics().bindTo(meters);
-    if (membership.map(ClusterIdentity::security).orElse(null)
-        instanceof ClusterSecurity.MutualTls(var credentials)) {
-      addCertificate(meters, "cluster", () -> credentials.certificate().getNotAfter().toInstant());
-    }
   }
 
   /**
    * Adds a certificate.
    *
-   * @param use {@code clients} or {@code cluster}
+   * @param use the label of the metric
    */
   static void addCertificate(MeterRegistry meters, String use, Supplier<Instant> expiry) {
     Gauge.builder("ninebark.tls.certificate.expiry.timestamp", () -> expiry.get().getEpochSecond())
-        .description("When the first TLS certificate for clients or for the cluster expires")
+        .description("When the first TLS certificate for clients  expires")
         .baseUnit("seconds")
         .tag("use", use)
         .register(meters);

@@ -11,11 +11,11 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootKey;
-import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.backup.Rehearsals;
 import ninebark.metadata.Index;
@@ -81,12 +81,15 @@ final class RehearsalStore implements Rehearsals.TemporaryStore {
       // Its own root key encrypts nothing, and is not written either.
       var environment =
           Map.of(RootKey.VARIABLE, HexFormat.of().formatHex(RootKeys.Version.random().key()));
+      Consumer<Throwable> panic =
+          failure -> LOG.error("the index of the rehearsal has failed", failure);
       data =
           new StoreData(
               new Store.Inputs(
                   FOLDER, config, environment, inputs.clock(), inputs.random(), meters, resources),
-              StorePlace.alone(resources.add(DiskFolders.open(config))),
-              failure -> LOG.error("the index of the rehearsal has failed", failure));
+              StorePlace.open(
+                  config, Store.Growing.NEVER, environment, inputs.clock(), resources, panic),
+              panic);
       stripes =
           resources.add(
               new StripeStore(

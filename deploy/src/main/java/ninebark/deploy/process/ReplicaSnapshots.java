@@ -1,6 +1,5 @@
 package ninebark.deploy.process;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -12,9 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
-import ninebark.deploy.setup.plan.NewDisks;
 import ninebark.gateway.s3.backend.StorageClasses;
-import ninebark.metadata.Index;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.raft.SelfRepairingIndex;
@@ -26,7 +23,6 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.stripe.StripeStore;
-import ninebark.storagenode.wire.StorageNodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +34,7 @@ final class ReplicaSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSnapshots.class);
 
   private final SelfRepairingIndex replica;
-  private final StorageNodes nodes;
+  private final MemberBackend backend;
   private final NinebarkConfig config;
   private final StripeClock creationTimes;
 
@@ -51,26 +47,21 @@ final class ReplicaSnapshots {
 
   private volatile Optional<Connection> connection = Optional.empty();
 
-  private ReplicaSnapshots(
-      SelfRepairingIndex replica, StorageNodes nodes, NinebarkConfig config, InstantSource clock) {
-    this.replica = replica;
-    this.nodes = nodes;
+  private ReplicaSnapshots(MemberBackend backend, NinebarkConfig config, InstantSource clock) {
+    this.backend = backend;
+    replica = backend.replica().orElseThrow();
     this.config = config;
     creationTimes = new StripeClock(clock);
   }
 
   /** Starts taking snapshots; the caller closes the resources. */
   static void start(
-      SelfRepairingIndex replica,
-      Index index,
-      StorageNodes nodes,
-      DataFolder data,
-      DataCipher cipher,
-      NinebarkConfig config,
-      OpenResources resources,
-      InstantSource clock,
-      MeterRegistry meters) {
-    var copies = new ReplicaSnapshots(replica, nodes, config, clock);
+      Store.Inputs inputs, MemberBackend backend, DataFolder data, DataCipher cipher) {
+    var config = inputs.config();
+    var resources = inputs.resources();
+    var clock = inputs.clock();
+    var meters = inputs.meters();
+    var copies = new ReplicaSnapshots(backend, config, clock);
     var stripes =
         resources.add(
             new StripeStore(
@@ -90,8 +81,8 @@ final class ReplicaSnapshots {
         .add(
             new IndexSnapshots(
                 data.indexCopy(),
-                copies.new Partition(replica),
-                index,
+                copies.new Partition(copies.replica),
+                backend.index(),
                 new IndexSnapshots.Storage(
                     stripes,
                     StorageClasses.STANDARD,
@@ -124,9 +115,10 @@ final class ReplicaSnapshots {
         replica
             .query(new Query.ReadClusterMap())
             .orElseThrow(() -> new IOException("no gateway has published a cluster map yet"));
-    nodes.setJoinedNodes(NewDisks.joinedNodes(map));
-    var kind = ClusterPlan.classes(map, config).kind(StorageClasses.STANDARD);
-    connection = Optional.of(new Connection(map, nodes.disks(map.disks()), kind));
+    backend.follow(map);
+    var kind =
+        ClusterPlan.classes(map, ClusterPlan.attainable(map, config)).kind(StorageClasses.STANDARD);
+    connection = Optional.of(new Connection(map, backend.nodes.disks(map.disks()), kind));
     creationTimes.setGcWatermark(replica.query(new Query.ReadGcWatermark()));
   }
 

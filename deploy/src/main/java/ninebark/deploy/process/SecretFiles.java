@@ -11,8 +11,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.status.ShareReport;
+import ninebark.deploy.membership.Admission;
+import ninebark.deploy.membership.MembershipFile;
 import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
@@ -42,7 +46,11 @@ final class SecretFiles {
   /** The files are read this often, unless that could wake sleeping drives. */
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  private final StoreData data;
+  private final DataFolder data;
+  private final Optional<Admission.StoreKeys> keys;
+  private final Optional<MembershipFile> membership;
+  private final Supplier<List<DiskLocation>> listed;
+  private final Object lock;
   private final LocalDisks local;
   private final boolean hasDrives;
   private final boolean disksMaySleep;
@@ -71,13 +79,28 @@ final class SecretFiles {
         throws IOException;
   }
 
-  SecretFiles(StoreData data, LocalDisks local, boolean disksMaySleep) throws IOException {
+  /**
+   * @param keys empty for a machine that only stores
+   * @param listed returns the disks of this machine that belong to the store
+   */
+  SecretFiles(
+      DataFolder data,
+      Optional<Admission.StoreKeys> keys,
+      Optional<MembershipFile> membership,
+      LocalDisks local,
+      Supplier<List<DiskLocation>> listed,
+      boolean disksMaySleep)
+      throws IOException {
     this.data = data;
+    this.keys = keys;
+    this.membership = membership;
+    this.listed = listed;
+    lock = keys.isPresent() ? keys.get().versions() : this;
     this.local = local;
     this.disksMaySleep = disksMaySleep;
-    hasDrives = DiskFolders.hasDrives(data.folder);
-    dataDrive = Drives.of(data.folder.root());
-    ownDisks = Path.of(Drives.of(data.folder.disks()).folder());
+    hasDrives = DiskFolders.hasDrives(data);
+    dataDrive = Drives.of(data.root());
+    ownDisks = Path.of(Drives.of(data.disks()).folder());
   }
 
   ShareReport report() {
@@ -86,7 +109,7 @@ final class SecretFiles {
 
   /** Repairs everything if the disks or the root key have changed, or if the interval is over. */
   void repairIfDue() {
-    synchronized (data.rootKeys) {
+    synchronized (lock) {
       boolean isLate = nextReading.left().isZero() && !(disksMaySleep && isComplete);
       if (isLate || !verified.equals(Optional.of(situation()))) {
         repair(false);
@@ -95,22 +118,28 @@ final class SecretFiles {
   }
 
   void scrub() {
-    synchronized (data.rootKeys) {
+    synchronized (lock) {
       repair(true);
     }
   }
 
+  /** A disk that was removed stays open until the next start, but nothing may rely on it. */
+  static List<DiskLocation> soundAmong(LocalDisks local, List<DiskLocation> listed) {
+    var ids = listed.stream().map(DiskLocation::disk).collect(Collectors.toSet());
+    return local.sound().stream().filter(disk -> ids.contains(disk.disk())).toList();
+  }
+
   private Situation situation() {
-    var sound = data.soundDisks(local);
+    var sound = soundAmong(local, listed.get());
     var inside = sound.stream().filter(this::isInside).map(DiskLocation::disk).toList();
     long listedCount =
-        data.map.get().disks().stream()
-            .filter(
-                disk ->
-                    data.member.map(own -> own.identity.node().equals(disk.node())).orElse(true))
+        listed.get().stream()
             .filter(disk -> !isInside(disk) && !inside.contains(disk.disk()))
             .count();
-    return new Situation(Set.copyOf(sound), (int) listedCount, data.rootKeys.versions().size());
+    return new Situation(
+        Set.copyOf(sound),
+        (int) listedCount,
+        keys.map(all -> all.versions().versions().size()).orElse(0));
   }
 
   private boolean isInside(DiskLocation disk) {
@@ -184,8 +213,8 @@ final class SecretFiles {
       Repair repair, SharedSecret.Holders holders, boolean renews, List<String> faults) {
     try {
       // Files in the mount point of a lost data folder would keep the next start from using it.
-      if (!DataFolder.exists(data.folder.root())) {
-        throw new IOException(data.folder.root() + ": the folder or its file FORMAT is gone");
+      if (!DataFolder.exists(data.root())) {
+        throw new IOException(data.root() + ": the folder or its file FORMAT is gone");
       }
       return repair.run(holders, renews);
     } catch (IOException failure) {
@@ -199,9 +228,11 @@ final class SecretFiles {
 
   private Optional<SharedSecret.Verified> repairRootKey(
       SharedSecret.Holders holders, boolean renews) throws IOException {
-    var file = data.folder.root().resolve(RootKey.FILE);
-    if (data.rootKey.isInEnvironment()
-        || !data.rootKey
+    var file = data.root().resolve(RootKey.FILE);
+    if (keys.isEmpty()
+        || keys.get().place().isInEnvironment()
+        || !keys.get()
+            .place()
             .file()
             .toAbsolutePath()
             .normalize()
@@ -209,7 +240,7 @@ final class SecretFiles {
       return Optional.empty();
     }
     if (keyText.isEmpty() || !keyText.equals(PrivateFile.readIfPossible(file))) {
-      keyText = Optional.of(data.rootKey.repair(data.rootKeys));
+      keyText = Optional.of(keys.get().place().repair(keys.get().versions()));
     }
     return keyText.map(text -> DiskFolders.ROOT_KEY.store(text, holders, renews));
   }
@@ -220,7 +251,7 @@ final class SecretFiles {
    */
   private Optional<SharedSecret.Verified> repairCredentials(
       SharedSecret.Holders holders, boolean renews) throws IOException {
-    var file = data.folder.credentials();
+    var file = data.credentials();
     var found = PrivateFile.readIfPossible(file).filter(this::mayBeIntended);
     if (found.isPresent()) {
       // An invalid edit becomes a warning. To undo it silently would keep the old secret valid.
@@ -247,8 +278,8 @@ final class SecretFiles {
 
   private Optional<SharedSecret.Verified> repairMembership(
       SharedSecret.Holders holders, boolean renews) throws IOException {
-    return data.member.isPresent()
-        ? Optional.of(data.member.get().file.repair(holders, renews))
+    return membership.isPresent()
+        ? Optional.of(membership.get().repair(holders, renews))
         : Optional.empty();
   }
 }

@@ -126,7 +126,7 @@ public final class StartupText {
         store.nodes().size());
   }
 
-  private static void line(StringBuilder text, String name, String value) {
+  static void line(StringBuilder text, String name, String value) {
     text.append(String.format(Locale.ROOT, "  %-12s %s%n", name, value));
   }
 

@@ -1,10 +1,8 @@
 package ninebark.deploy.process;
 
-import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -12,22 +10,17 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import ninebark.deploy.admin.diagnose.RecentLog;
-import ninebark.deploy.admin.disk.MachineEndpoints;
+import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.MachineEndpoints;
 import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.Profile;
 import ninebark.deploy.setup.credentials.RootCredentials;
-import ninebark.deploy.setup.member.JoinOptions;
-import ninebark.deploy.setup.member.Machine;
-import ninebark.deploy.setup.plan.ClusterIdentity;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
-import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.erasure.Codecs;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -44,14 +37,14 @@ import org.slf4j.LoggerFactory;
  * index and disks. Its four parts are created from the lowest module up, and closed in reverse
  * order: {@link StoreData}, {@link StoreWorkers}, {@link StoreGateway} and {@link StoreAdmin}.
  */
-public final class Store implements AutoCloseable {
+public final class Store implements ServerProcess {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   /** Time for running requests if the index has failed; most of them cannot finish. */
   private static final Duration FAILED_DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
   private final NinebarkConfig config;
-  private final OpenResources resources = new OpenResources();
+  private final OpenResources resources;
   private final StoreData data;
   private final StoreGateway s3;
   final StoreAdmin admin;
@@ -75,10 +68,10 @@ public final class Store implements AutoCloseable {
       OpenResources resources) {}
 
   /**
-   * The means by which a process with all roles becomes a member of a cluster.
+   * The means by which a process becomes a member of a cluster.
    *
    * @param restart closes the store and starts it again, without waiting for that. A single server
-   *     asks for it when the first machine joins
+   *     asks for it when the first machine joins, and a member when it has a new address
    */
   public record Growing(JoinOptions options, Runnable restart) {
     static final Growing NEVER = new Growing(JoinOptions.NONE, () -> {});
@@ -104,109 +97,38 @@ public final class Store implements AutoCloseable {
       InstantSource clock,
       Consumer<Throwable> panic)
       throws IOException, ConfigException {
-    return start(config, Growing.NEVER, environment, clock, panic);
-  }
-
-  /**
-   * Starts a process with all roles: a single server, or a member of a cluster of equal machines if
-   * its data folder or the options say so.
-   */
-  public static Store start(
-      NinebarkConfig config,
-      Growing growing,
-      Map<String, String> environment,
-      InstantSource clock,
-      Consumer<Throwable> panic)
-      throws IOException, ConfigException {
-    // An impossible configuration is refused before anything is written to disk. The device classes
-    // of disks are unknown until the disks exist.
-    if (!growing.options.joins()
-        && !Files.exists(config.data().resolve(DataFolder.INDEX))
-        && config.classes().get(StorageClasses.STANDARD).deviceClass().isEmpty()) {
-      ClusterPlan.first(
-          new UUID(0, 0), ClusterPlan.imaginaryDisks(DiskFolders.layout(config)), config);
+    var started = ServerProcess.start(config, Growing.NEVER, environment, clock, panic);
+    if (started instanceof Store store) {
+      return store;
     }
-    return new Store(config, Optional.empty(), growing, environment, clock, panic);
+    started.close();
+    throw new IOException(config.data() + ": belongs to a member of a cluster that has no gateway");
   }
 
-  /** Starts a gateway of a cluster, with or without an index replica. */
-  public static Store startGateway(
-      ClusterIdentity membership,
-      NinebarkConfig config,
-      Map<String, String> environment,
-      Consumer<Throwable> panic)
+  Store(Inputs inputs, StorePlace place, Consumer<Throwable> panic)
       throws IOException, ConfigException {
-    return startGateway(membership, config, environment, InstantSource.system(), panic);
-  }
-
-  /** Starts a gateway of a cluster, with a clock that a test controls. */
-  public static Store startGateway(
-      ClusterIdentity membership,
-      NinebarkConfig config,
-      Map<String, String> environment,
-      InstantSource clock,
-      Consumer<Throwable> panic)
-      throws IOException, ConfigException {
-    return new Store(config, Optional.of(membership), Growing.NEVER, environment, clock, panic);
-  }
-
-  private Store(
-      NinebarkConfig file,
-      Optional<ClusterIdentity> configured,
-      Growing growing,
-      Map<String, String> environment,
-      InstantSource clock,
-      Consumer<Throwable> panic)
-      throws IOException, ConfigException {
-    config = Declarations.complete(file, environment);
+    config = inputs.config();
+    resources = inputs.resources();
     drainTimeout = config.drainTimeout();
-    var meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    RecentLog.keep();
-    try {
-      resources.add(meters::close);
-      var place =
-          configured.isPresent()
-              ? StorePlace.ofGateway(config, configured.get(), resources)
-              : StorePlace.ofAllRoles(config, growing, environment, clock, resources, panic);
-      var name = place.identity().map(ClusterIdentity::node).orElse("ninebark");
-      var inputs =
-          new Inputs(
-              name,
-              config,
-              environment,
-              new ProcessClock(clock),
-              new SecureRandom(),
-              meters,
-              resources);
-      ProcessMetrics.bind(meters, place.identity());
-      data = new StoreData(inputs, place, panic);
-      var workers = new StoreWorkers(inputs, StoreCore.of(data), this::runningReads);
-      s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
-      // Before the admin part exists, no health check reports that the store is ready.
-      s3.applyDeclarations();
-      if (Profile.of(environment) == Profile.MINIO) {
-        s3.watchBucketFolders();
-      }
-      admin = new StoreAdmin(inputs, data, workers, s3);
+    data = new StoreData(inputs, place, panic);
+    var workers = new StoreWorkers(inputs, StoreCore.of(data), this::runningReads);
+    s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
+    // Before the admin part exists, no health check reports that the store is ready.
+    s3.applyDeclarations();
+    if (Profile.of(inputs.environment()) == Profile.MINIO) {
+      s3.watchBucketFolders();
+    }
+    admin = new StoreAdmin(inputs, data, workers, s3);
 
-      workers.start();
-      s3.start(workers.isBackgroundLeader);
-      admin.start();
-      if (place.admission().isPresent()) {
-        place
-            .admission()
-            .get()
-            .openForSecret(() -> MachineEndpoints.obstacle(data.index, data.map.get()));
-      }
-      if (data.credentials.source() == RootCredentials.Source.WELL_KNOWN) {
-        LOG.warn(
-            "INSECURE: the root account has the well-known keys minioadmin / minioadmin, so every"
-                + " client that reaches this server can read and delete all data. Set"
-                + " MINIO_ROOT_USER and MINIO_ROOT_PASSWORD unless this is a test");
-      }
-    } catch (IOException | ConfigException | RuntimeException failure) {
-      close();
-      throw failure;
+    workers.start();
+    s3.start(workers.isBackgroundLeader);
+    admin.start();
+    place.admission().openForSecret(() -> MachineEndpoints.obstacle(data.index, data.map.get()));
+    if (data.credentials.source() == RootCredentials.Source.WELL_KNOWN) {
+      LOG.warn(
+          "INSECURE: the root account has the well-known keys minioadmin / minioadmin, so every"
+              + " client that reaches this server can read and delete all data. Set"
+              + " MINIO_ROOT_USER and MINIO_ROOT_PASSWORD unless this is a test");
     }
   }
 
@@ -227,6 +149,7 @@ public final class Store implements AutoCloseable {
     return s3.gateway.websiteAddress();
   }
 
+  @Override
   public InetSocketAddress adminAddress() {
     return admin.listener.address();
   }
@@ -242,13 +165,13 @@ public final class Store implements AutoCloseable {
 
   List<String> guarantees() {
     // Disks on one device fail together, which the calculation does not know.
-    boolean hasDrives = data.nodes.isPresent() || devices().size() > 1;
+    boolean hasDrives = data.cluster().isPresent() || devices().size() > 1;
     Optional<UnaryOperator<String>> durability =
         hasDrives ? Optional.of(admin.durability.sentences()) : Optional.empty();
     return ClusterPlan.sentences(
         data.map.get(),
         data.classes,
-        data.nodes.isEmpty(),
+        data.server().isPresent(),
         name -> durability.map(sentences -> sentences.apply(name)));
   }
 
@@ -258,8 +181,8 @@ public final class Store implements AutoCloseable {
 
   /** Returns where a single server keeps its index and the mirrors. */
   String indexPlace() {
-    var mirrors = data.mirrors.orElseThrow();
-    return data.indexDrives.describe(Drives.of(data.folder.root()))
+    var mirrors = data.mirrors().orElseThrow();
+    return data.server().orElseThrow().drives.describe(Drives.of(data.folder.root()))
         + (hasMirroredIndex()
             ? ", with copies on other disks"
             : mirrors.state().missingCount() > 0
@@ -272,12 +195,12 @@ public final class Store implements AutoCloseable {
   /** Fails all requests that change the index, because it has failed. The store must be closed. */
   public void abandonIndex() {
     drainTimeout = FAILED_DRAIN_TIMEOUT;
-    data.replica.ifPresent(SelfRepairingIndex::abandon);
+    data.backend.replica().ifPresent(SelfRepairingIndex::abandon);
   }
 
   /** Returns true if the index can be restored without the data folder. */
   public boolean hasMirroredIndex() {
-    return data.mirrors.filter(all -> !all.disks().isEmpty()).isPresent();
+    return data.mirrors().filter(all -> !all.disks().isEmpty()).isPresent();
   }
 
   public Codecs.Speed codecSpeed() {
@@ -292,9 +215,9 @@ public final class Store implements AutoCloseable {
     return data.credentialsFile();
   }
 
-  /** Returns this machine, if it is a member of a cluster of equal machines. */
+  /** Returns this machine, if it is a member of a cluster . */
   Optional<Machine> machine() {
-    return data.member.map(member -> member.file.get().self());
+    return data.member().map(member -> member.self());
   }
 
   List<StorageNodes.NodeState> nodes() {

@@ -17,7 +17,6 @@ import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.clock.ClockEndpoints;
 import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
-import ninebark.deploy.admin.disk.MachineEndpoints;
 import ninebark.deploy.admin.durability.DurabilityEndpoints;
 import ninebark.deploy.admin.durability.DurabilityMonitor;
 import ninebark.deploy.admin.durability.LabPage;
@@ -46,6 +45,13 @@ import ninebark.deploy.admin.status.StatusCollector;
 import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.tier.TierEndpoints;
 import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
+import ninebark.deploy.membership.IndexVoter;
+import ninebark.deploy.membership.ListChanges;
+import ninebark.deploy.membership.MachineEndpoints;
+import ninebark.deploy.membership.Machines;
+import ninebark.deploy.membership.MapChanges;
+import ninebark.deploy.membership.MapUpkeep;
+import ninebark.deploy.membership.Member;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
@@ -96,7 +102,9 @@ final class StoreAdmin {
   private final FailedCommandMonitor failedCommands;
   private final Optional<PartitionMonitor> partitions;
 
-  private final Optional<MemberUpkeep> upkeep;
+  private final Optional<MapUpkeep> upkeep;
+  private final Optional<ListChanges> members;
+  private final Optional<IndexVoter> voter;
   final DurabilityMonitor durability;
   final StatusCollector status;
   final HttpServer listener;
@@ -120,22 +128,29 @@ final class StoreAdmin {
     keyService = data.rootKey.monitor(data.rootKeys, clock.machine()).map(resources::add);
     failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
     buckets = new AllBuckets(data.index, this::owners);
-    upkeep = data.member.map(member -> resources.add(new MemberUpkeep(member, data, workers)));
+    members = data.member().map(this::listChanges);
+    upkeep = members.map(list -> resources.add(upkeep(list)));
+    voter = data.cluster().flatMap(MemberBackend::voter);
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
     keys = resources.add(new KeyUpkeep(data, gateway.identities(), buckets, clock));
     keyUses = resources.add(new KeyUseMonitor(data.index, buckets, gateway.identities()));
     partitions =
-        data.replicas.map(
-            all ->
-                resources.add(
-                    PartitionMonitor.start(
-                        data.index,
-                        config.cluster().partitionLimits(),
-                        new PartitionBalancer(
-                            data.index, all.group().id(), all::members, data.time::isClockRight),
-                        workers.isBackgroundLeader,
-                        meters)));
+        data.cluster()
+            .map(cluster -> cluster.replicas)
+            .map(
+                all ->
+                    resources.add(
+                        PartitionMonitor.start(
+                            data.index,
+                            config.cluster().partitionLimits(),
+                            new PartitionBalancer(
+                                data.index,
+                                all.group().id(),
+                                all::members,
+                                data.time::isClockRight),
+                            workers.isBackgroundLeader,
+                            meters)));
     status = resources.add(statusCollector());
     resources.workers().bind(meters);
     listener =
@@ -157,7 +172,26 @@ final class StoreAdmin {
     keyUses.start();
     keyService.ifPresent(KeyServiceMonitor::start);
     failedCommands.start();
-    upkeep.ifPresent(MemberUpkeep::start);
+    upkeep.ifPresent(MapUpkeep::start);
+    voter.ifPresent(IndexVoter::start);
+    members.ifPresent(data.admission::setCluster);
+  }
+
+  private ListChanges listChanges(Member member) {
+    var changes = new MapChanges(data.index, data.map, config, member::machines);
+    return new ListChanges(member, changes, data.disks, workers.earlierCodes(changes));
+  }
+
+  private MapUpkeep upkeep(ListChanges list) {
+    return new MapUpkeep(
+        list.changes(),
+        () -> list.changes().updateOwnDisks(list.member().file()),
+        list.earlierCodes(),
+        workers.isBackgroundLeader);
+  }
+
+  private Machines machines() {
+    return data.member().map(Member::machines).orElse(new Machines(List.of()));
   }
 
   Map<String, AdminEndpoint> endpoints(Map<String, String> environment) {
@@ -171,19 +205,20 @@ final class StoreAdmin {
                 data.joiningDisks,
                 workers.rebalancer,
                 workers.stripeRebalancer,
-                data.nodes.isEmpty(),
+                data.server().isPresent(),
                 workers.diskFailover::untilFailed,
                 status::obstacleToRelease,
                 data::forgetRemovedDisks,
                 clock,
                 data.folder.root())
             .endpoints();
-    endpoints.putAll(
-        upkeep.map(members -> MachineEndpoints.withRemoval(disks, members)).orElse(disks));
+    endpoints.putAll(members.map(list -> MachineEndpoints.withRemoval(disks, list)).orElse(disks));
+    endpoints.putAll(MachineEndpoints.list(() -> machines().members()));
     Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);
     endpoints.putAll(
-        ExplainEndpoints.of(data.index, data.map, data.disks::disk, data.nodes.isEmpty(), next));
+        ExplainEndpoints.of(
+            data.index, data.map, data.disks::disk, data.server().isPresent(), next));
     Supplier<StorageCosts> costs =
         () -> StorageCosts.of(data.classes, data.map.get(), config.prices()).with(data.tiers.all());
     endpoints.putAll(ClassesEndpoints.of(data.index, buckets, config, data.classes, costs));
@@ -263,7 +298,7 @@ final class StoreAdmin {
         data.disks,
         this::indexCopies,
         config.snapshots().interval(),
-        data.nodes.isPresent(),
+        data.cluster().isPresent(),
         workers.reencodings::timeInUploadCode,
         clock,
         meters);
@@ -274,18 +309,12 @@ final class StoreAdmin {
    * not calculated.
    */
   private int indexCopies() {
-    if (data.nodes.isEmpty() && data.devices().size() == 1) {
+    if (data.server().isPresent() && data.devices().size() == 1) {
       return 0;
     }
-    return data.mirrors
+    return data.mirrors()
         .map(others -> 1 + others.disks().size())
-        .orElse(
-            Math.max(
-                1,
-                PartitionPlacement.replicaCount(
-                    upkeep
-                        .map(MemberUpkeep::voterCount)
-                        .orElse(config.cluster().indexReplicas().size()))));
+        .orElse(Math.max(1, PartitionPlacement.replicaCount(machines().voterCount())));
   }
 
   private StatusCollector statusCollector() {
@@ -295,10 +324,11 @@ final class StoreAdmin {
             data.disks,
             data::nodes,
             this::configuredClasses,
-            data.indexMembers.map(members -> () -> members.list(StatusCollector.INTERVAL)),
-            () -> data.cluster().indexReplicas(),
-            () -> upkeep.map(MemberUpkeep::status),
-            () -> data.mirrors.map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
+            data.cluster()
+                .map(cluster -> () -> cluster.indexMembers.list(StatusCollector.INTERVAL)),
+            () -> machines().replicas(),
+            () -> upkeep.map(MapUpkeep::status),
+            () -> data.mirrors().map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
             Optional.of(config.data())
                 .filter(
                     folder ->
@@ -411,7 +441,6 @@ final class StoreAdmin {
     return configured;
   }
 
-  /** Returns a source that lists the replicas over its own connection. */
   private List<Path> secretFiles() {
     return List.of(
         data.credentialsFile(),

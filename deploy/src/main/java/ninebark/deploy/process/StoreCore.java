@@ -78,13 +78,13 @@ public record StoreCore(
         data.classes,
         data.creationTimes,
         new Host(
-            data.nodes.isPresent(),
-            data.replica,
+            data.cluster().isPresent(),
+            data.backend.replica(),
             data.folder.index(),
             data.folder.indexCopy(),
             new RealDiskFiles(data.folder.scrubber()),
             new DataFolderScrub(data),
-            data::connectJoinedNodes));
+            map -> data.cluster().ifPresent(cluster -> cluster.follow(map))));
   }
 
   public RestoreHold hold() {

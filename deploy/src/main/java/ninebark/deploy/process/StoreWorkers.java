@@ -11,6 +11,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import ninebark.deploy.admin.lifecycle.DocumentRules;
+import ninebark.deploy.membership.EarlierCodes;
+import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.gateway.record.RunningReads;
@@ -21,6 +23,7 @@ import ninebark.lifecycle.garbage.NearlyFullDisks;
 import ninebark.lifecycle.garbage.SnapshotHold;
 import ninebark.lifecycle.pack.CompactionProgress;
 import ninebark.lifecycle.pack.DiskRetirement;
+import ninebark.lifecycle.pack.GroupEvacuation;
 import ninebark.lifecycle.pack.PackCompactor;
 import ninebark.lifecycle.pack.ReencodingWorker;
 import ninebark.lifecycle.rules.AbandonedUploads;
@@ -183,6 +186,14 @@ final class StoreWorkers {
         worker ->
             worker.start(core.hold().unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader)));
     accesses.start();
+  }
+
+  /** Returns the worker with which a gateway of a cluster empties the groups of earlier codes. */
+  EarlierCodes earlierCodes(MapChanges changes) {
+    var evacuation =
+        new GroupEvacuation(
+            core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
+    return new EarlierCodes(changes, core.disks(), core.classes(), evacuation, isBackgroundLeader);
   }
 
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {

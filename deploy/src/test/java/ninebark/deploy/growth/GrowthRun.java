@@ -450,11 +450,6 @@ public final class GrowthRun implements Callable<Findings> {
           public List<DiskLocation> locations() {
             return map.disks();
           }
-
-          @Override
-          public boolean connectJoined(Map<String, String> joined) {
-            return false;
-          }
         };
     try (var memory = new RocksMemory(32 << 20)) {
       var recovery =

@@ -22,8 +22,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import ninebark.bench.report.Summary;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.lifecycle.DocumentRules;
+import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.GatewayConfig;
 import ninebark.gateway.access.Account;
@@ -355,9 +357,7 @@ public final class SimulatedGateway {
         new DiskEndpoints(
                 map,
                 disks,
-                (_, _, _) -> {
-                  throw new IOException("see addDisk");
-                },
+                JoiningDisks.OF_MEMBER,
                 rebalancer,
                 stripeRebalancer,
                 false,

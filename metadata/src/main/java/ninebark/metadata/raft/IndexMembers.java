@@ -317,12 +317,10 @@ public final class IndexMembers implements AutoCloseable {
     if (joiner.isPresent()) {
       var peer = IndexGroup.raftPeer(joiner.get());
       if (current.stream().anyMatch(member -> member.getId().equals(peer.getId()))) {
-        var advice =
-            leaver.map(
-                id -> ". To finish an interrupted move, run 'ninebark index remove " + id + "'");
+
         throw new IOException(
-            "replica %s: is already a member of the index; an id can be used only once%s"
-                .formatted(peer.getId(), advice.orElse("")));
+            "replica %s: is already a member of the index; an id can be used only once"
+                .formatted(peer.getId()));
       }
       target.add(peer);
       if (target.size() > IndexGroup.MAX_REPLICAS) {

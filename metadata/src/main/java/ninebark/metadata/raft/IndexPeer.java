@@ -22,7 +22,14 @@ public record IndexPeer(String id, String host, int port, String az) {
     }
   }
 
-  String address() {
+  /** Returns the replica at an address of the form {@code HOST:PORT}. */
+  public static IndexPeer at(String id, String address, String az) {
+    int colon = address.lastIndexOf(':');
+    return new IndexPeer(
+        id, address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)), az);
+  }
+
+  public String address() {
     return host + ":" + port;
   }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
@@ -26,13 +27,23 @@ public sealed interface IndexTransport {
    *     rotated
    * @param trust accepts certificates of this cluster whose role may use the index
    * @param acceptance returns a check that is true while the peer of a connection is still accepted
+   * @param listed returns the servers on the list of members, among which a client searches the
+   *     leader when those that it began with were replaced
    */
   record MutualTls(
-      KeyManager key, TrustManager trust, Function<SSLSession, BooleanSupplier> acceptance)
+      KeyManager key,
+      TrustManager trust,
+      Function<SSLSession, BooleanSupplier> acceptance,
+      Supplier<List<IndexPeer>> listed)
       implements IndexTransport {}
 
   /** No authentication: only between processes of one machine, and only if configured. */
   record PlaintextOnLoopback() implements IndexTransport {}
+
+  /** Returns the source of the servers on the list of members; there are none without TLS. */
+  default Supplier<List<IndexPeer>> listed() {
+    return List::of;
+  }
 
   /**
    * @throws IOException if this transport must not be used between these replicas
@@ -53,7 +64,7 @@ public sealed interface IndexTransport {
   /** Returns the certificates that a client presents and accepts; empty without TLS. */
   default Optional<SslContext> clientTls() {
     return switch (this) {
-      case MutualTls(var key, var trust, _) ->
+      case MutualTls(var key, var trust, _, _) ->
           Optional.of(GrpcUtil.buildSslContextForClient(new GrpcTlsConfig(key, trust, true)));
       case PlaintextOnLoopback() -> Optional.empty();
     };
@@ -62,7 +73,7 @@ public sealed interface IndexTransport {
   /** Returns a check that is true while the peer of a gRPC connection is still accepted. */
   default BooleanSupplier acceptance(Attributes connection) {
     return switch (this) {
-      case MutualTls(_, _, var acceptance) ->
+      case MutualTls(_, _, var acceptance, _) ->
           Optional.ofNullable(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
               .map(acceptance)
               .orElse(() -> false);
@@ -74,7 +85,7 @@ public sealed interface IndexTransport {
   default Parameters parameters() {
     var parameters = new Parameters();
     switch (this) {
-      case MutualTls(var key, var trust, _) ->
+      case MutualTls(var key, var trust, _, _) ->
           GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(key, trust, true));
       case PlaintextOnLoopback() -> {}
     }

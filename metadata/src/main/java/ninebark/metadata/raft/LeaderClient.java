@@ -192,7 +192,10 @@ final class LeaderClient implements AutoCloseable {
   }
 
   List<RaftPeer> servers() {
-    return servers.get();
+    return Stream.concat(
+            servers.get().stream(), transport.listed().get().stream().map(IndexGroup::raftPeer))
+        .distinct()
+        .toList();
   }
 
   /** Returns the log index of a new no-op entry, which leaves the time as it is. */

@@ -642,6 +642,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return replica.peers();
   }
 
+  void reconnect(String peer) {
+    replica.reconnect(peer);
+  }
+
   /** Returns the client that changes the Raft group. */
   IndexMembers members() {
     return member().peers().members();

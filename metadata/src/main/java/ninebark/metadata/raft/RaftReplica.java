@@ -336,8 +336,9 @@ final class RaftReplica implements AutoCloseable {
 
   private static void configureNetwork(RaftProperties properties, IndexPeer self) {
     RaftConfigKeys.Rpc.setType(properties, new SyncedGrpc());
-    GrpcConfigKeys.Server.setHost(properties, self.host());
-    GrpcConfigKeys.Server.setPort(properties, self.port());
+    var present = IndexPeer.at(self.id(), MovedReplicas.locate(self.address()), self.az());
+    GrpcConfigKeys.Server.setHost(properties, present.host());
+    GrpcConfigKeys.Server.setPort(properties, present.port());
     configureSnapshotTransfers(properties);
     setElectionTimeouts(properties, true);
     // The server reads this once, for votes.
@@ -717,6 +718,13 @@ final class RaftReplica implements AutoCloseable {
             SNAPSHOT_SECONDS * 1000,
             1);
     return server.snapshotManagementAsync(request);
+  }
+
+  /** See {@link SelfRepairingIndex#reconnect}. */
+  void reconnect(String peer) {
+    server
+        .getServerRpc()
+        .handleException(RaftPeerId.valueOf(peer), new IOException(peer + " has moved"), true);
   }
 
   /** Closes all connections of the Ratis server. */

@@ -432,6 +432,14 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     return withReplica(RaftIndex::others);
   }
 
+  /**
+   * Replaces Ratis' connection to a server that has {@linkplain MovedReplicas moved}. A connection
+   * to a vanished address gets no reset, so it would seem open for a quarter of an hour.
+   */
+  public void reconnect(String peer) {
+    replica.reconnect(peer);
+  }
+
   /** Lets any of these servers lead the partitions that this server leads. */
   public void handOver(List<String> successors) throws IOException {
     var root = replica;

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -85,14 +84,6 @@ public record IndexRecovery(
     Collection<? extends ShardDisk> disks();
 
     List<DiskLocation> locations();
-
-    /**
-     * Connects to nodes that joined after the cluster was created.
-     *
-     * @param joined their addresses by name, from a snapshot of the index
-     * @return true if this made further disks available
-     */
-    boolean connectJoined(Map<String, String> joined) throws IOException;
   }
 
   /** Receives progress messages for the operator. */
@@ -177,19 +168,16 @@ public record IndexRecovery(
 
   private Built build() throws IOException {
     var reports = new ProgressReports(progress);
-    while (true) {
-      var folder = diskFolder();
-      try (var scratch = openScratch(folder)) {
-        var inventory =
-            new ShardInventory(new FoundStripes(scratch), diskAccess.disks(), cipher, reports);
-        inventory.list();
-        var stripes = stripesOf.apply(inventory.map(cluster, diskAccess.locations()));
-        var snapshots = new RestoredSnapshots(folder, cluster, inventory, stripes, memory, reports);
-        if (!diskAccess.connectJoined(snapshots.joinedNodes())) {
-          var index = folder.resolve("index");
-          return new Built(index, new Build(index, inventory, stripes, reports).run(snapshots));
-        }
-      }
+    var folder = diskFolder();
+    try (var scratch = openScratch(folder)) {
+      var inventory =
+          new ShardInventory(new FoundStripes(scratch), diskAccess.disks(), cipher, reports);
+      inventory.list();
+      var stripes = stripesOf.apply(inventory.map(cluster, diskAccess.locations()));
+      var snapshots = new RestoredSnapshots(folder, cluster, inventory, stripes, memory, reports);
+
+      var index = folder.resolve("index");
+      return new Built(index, new Build(index, inventory, stripes, reports).run(snapshots));
     }
   }
 

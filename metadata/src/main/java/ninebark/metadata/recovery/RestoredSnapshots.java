@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -144,21 +143,6 @@ final class RestoredSnapshots {
       }
     }
     return true;
-  }
-
-  /** Returns the nodes that joined the cluster, from the newest readable manifest. */
-  Map<String, String> joinedNodes() throws IOException {
-    var tried = new HashSet<String>();
-    for (var next = search(0, tried); next.isPresent(); next = search(0, tried)) {
-      var manifest = next.get();
-      try {
-        return reader.manifest(manifest.extents(), manifest.key()).joinedNodes();
-      } catch (IOException unreadable) {
-        LOG.debug("{} cannot be read", manifest.key(), unreadable);
-        tried.add(manifest.key());
-      }
-    }
-    return Map.of();
   }
 
   /** Restores the newest readable snapshots into {@link #rows}. */

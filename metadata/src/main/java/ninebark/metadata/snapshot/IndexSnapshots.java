@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
@@ -34,7 +33,6 @@ import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
 import ninebark.metadata.snapshot.Snapshot.StoredFile;
 import ninebark.storagenode.DiskFullException;
-import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.Stripes;
@@ -381,7 +379,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
               previous.isPresent() || manifests.isEmpty());
       unfinishedFiles.put(partition, copy.keys);
       var files = copy.storeFiles();
-      var snapshot = new Snapshot(cluster, takenAt, files, joinedNodes());
+      var snapshot = new Snapshot(cluster, takenAt, files, Map.of());
       var manifest = nextManifest(bucket, partition, takenAt);
       var _ = storage.store(bucket, manifest, SnapshotFormat.encode(snapshot));
       taken.increment();
@@ -412,23 +410,6 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
     if (next.isPresent() && manifests(bucket, next.get()).isEmpty()) {
       throw new IOException("waiting for the first snapshot of partition " + next.get());
     }
-  }
-
-  /** Returns the nodes that joined the cluster, without those whose disks have all failed. */
-  private Map<String, String> joinedNodes() throws IOException {
-    var map = index.query(new Query.ReadClusterMap());
-    if (map.isEmpty()) {
-      return Map.of();
-    }
-    var joined = new HashMap<>(map.get().addresses());
-    joined
-        .keySet()
-        .retainAll(
-            map.get().disks().stream()
-                .filter(place -> !map.get().failed().contains(place.disk()))
-                .map(DiskLocation::node)
-                .collect(Collectors.toSet()));
-    return joined;
   }
 
   /**

@@ -13,8 +13,7 @@ import ninebark.storagenode.Extent;
  *
  * @param cluster id of the cluster
  * @param takenAt a moment before the copy; the snapshot contains everything acknowledged before it
- * @param joinedNodes addresses by name of the storage nodes that joined after the cluster was
- *     created; a recovery needs them to find all shards of the snapshot
+ * @param joinedNodes unused since release 0.3.0, in which the list of members has all addresses
  */
 public record Snapshot(
     UUID cluster, Instant takenAt, List<StoredFile> files, Map<String, String> joinedNodes) {

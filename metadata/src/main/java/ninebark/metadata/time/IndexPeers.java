@@ -10,10 +10,10 @@ import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.SelfRepairingIndex;
 
 /**
- * The machines that run a replica of the index, as the clocks of a cluster. Among equal machines,
- * that is every member, including those that do not vote.
+ * The machines that run a replica of the index, as the clocks of a cluster. They include those that
+ * do not vote.
  *
- * @param listed returns the replicas of the configuration or of the list of members
+ * @param listed returns the replicas of the list of members
  * @param replica the replica in this process, if there is one
  */
 public record IndexPeers(

@@ -22,7 +22,6 @@ import javax.net.ssl.TrustManagerFactory;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Query;
 import ninebark.storagenode.fixture.Waiting;
-import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.Credentials;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.ProcessRole;
@@ -81,7 +80,7 @@ class MutualTlsTest {
     var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(anchors);
     return new IndexTransport.MutualTls(
-        keys.getKeyManagers()[0], trust.getTrustManagers()[0], _ -> () -> true);
+        keys.getKeyManagers()[0], trust.getTrustManagers()[0], _ -> () -> true, List::of);
   }
 
   private static RemoteIndex connect(TestGroup group, IndexTransport transport, IndexLimits limits)
@@ -115,21 +114,17 @@ class MutualTlsTest {
     }
   }
 
-  private IndexTransport of(ClusterAuthority authority, String node, ProcessRole role)
+  private static IndexTransport of(MemberKeys keys, String node, ProcessRole role)
       throws IOException {
-    authority.issue(
-        folder, node, Set.of(role), List.of("127.0.0.1"), Duration.ofDays(1), Instant.now());
-    var credentials =
-        Credentials.open(
-            folder.resolve("ca.pem"), folder.resolve(node + ".pem"), folder.resolve(node + ".key"));
-    return of(credentials);
+    return of(keys.credentials(node, Set.of(role), Instant.now(), (_, _) -> true));
   }
 
   private static IndexTransport of(Credentials credentials) {
     return new IndexTransport.MutualTls(
         credentials.keys(),
         credentials.trust(Set.of(ProcessRole.INDEX, ProcessRole.GATEWAY), ProcessRole.INDEX),
-        credentials::acceptance);
+        credentials::acceptance,
+        List::of);
   }
 
   @Test
@@ -138,8 +133,8 @@ class MutualTlsTest {
     var keys = MemberKeys.generate(UUID.randomUUID(), now);
     var isClientMember = new AtomicBoolean(true);
     var isServerMember = new AtomicBoolean(true);
-    var server = of(keys.credentials(folder.resolve("s"), "s", now, _ -> isClientMember.get()));
-    var client = of(keys.credentials(folder.resolve("c"), "c", now, _ -> isServerMember.get()));
+    var server = of(keys.credentials("s", ProcessRole.ALL, now, (_, _) -> isClientMember.get()));
+    var client = of(keys.credentials("c", ProcessRole.ALL, now, (_, _) -> isServerMember.get()));
     try (var group = new TestGroup(folder.resolve("group"), 1, IndexLimits.DEFAULT)) {
       var id = group.group.peers().getFirst().id();
       group.open(id, new ReplicaMembership.InitialMember(group.group, id, server));
@@ -166,7 +161,7 @@ class MutualTlsTest {
 
   @Test
   void only_certificates_of_replicas_and_gateways_are_accepted() throws Exception {
-    var authority = ClusterAuthority.init(folder, UUID.randomUUID(), Instant.now());
+    var authority = MemberKeys.generate(UUID.randomUUID(), Instant.now());
     try (var group = new TestGroup(folder.resolve("group"), 3, IndexLimits.DEFAULT)) {
       for (var peer : group.group.peers()) {
         var transport = of(authority, peer.id(), ProcessRole.INDEX);

@@ -256,11 +256,6 @@ class RecoverPartitionsTest {
           public List<DiskLocation> locations() {
             return locations;
           }
-
-          @Override
-          public boolean connectJoined(Map<String, String> joined) {
-            return false;
-          }
         };
     return new IndexRecovery(
         folder.resolve("work"),

@@ -35,17 +35,11 @@ public final class Relocation {
     record Refused(String reason) implements Result {}
   }
 
-  /** Adds disks whose nodes the gateways know from their configuration. */
-  public static Result add(ClusterMap map, List<DiskLocation> joining) {
-    return add(map, joining, Map.of());
-  }
-
   /**
    * Adds disks and starts rebalancing, so that they get their share of positions. Disks that are in
-   * the map already are unchanged. Addresses are those of nodes that the configuration lacks.
+   * the map already are unchanged.
    */
-  public static Result add(
-      ClusterMap map, List<DiskLocation> joining, Map<String, String> addresses) {
+  public static Result add(ClusterMap map, List<DiskLocation> joining) {
     var added =
         joining.stream().filter(location -> map.location(location.disk()).isEmpty()).toList();
     if (added.isEmpty()) {
@@ -53,12 +47,8 @@ public final class Relocation {
     }
     var all = new ArrayList<>(map.disks());
     all.addAll(added);
-    var known = new HashMap<>(map.addresses());
-    known.putAll(addresses);
-    return checked(
-        map,
-        map.next(all, withNewGroups(map, all), map.draining(), true, map.failed())
-            .withAddresses(known));
+
+    return checked(map, map.next(all, withNewGroups(map, all), map.draining(), true, map.failed()));
   }
 
   /**

@@ -23,16 +23,20 @@ public record CertificateName(UUID cluster, String node, Set<ProcessRole> roles)
   private static final Pattern NODE = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}");
 
   public CertificateName {
+    requireValid(node);
+    if (roles.isEmpty()) {
+      throw new IllegalArgumentException("node: found no role, expected at least one");
+    }
+    roles = Set.copyOf(roles);
+  }
+
+  static void requireValid(String node) {
     if (!NODE.matcher(node).matches()) {
       throw new IllegalArgumentException(
           "node name: expected 1 to 63 letters, digits, dots, dashes and underscores, found '"
               + node
               + "'");
     }
-    if (roles.isEmpty()) {
-      throw new IllegalArgumentException("node: found no role, expected at least one");
-    }
-    roles = Set.copyOf(roles);
   }
 
   /** Returns one URI for each role. */
@@ -135,9 +139,6 @@ public record CertificateName(UUID cluster, String node, Set<ProcessRole> roles)
 
   @Override
   public String toString() {
-    return node
-        + " ("
-        + String.join(", ", roles.stream().sorted().map(ProcessRole::label).toList())
-        + ")";
+    return node + " (" + ProcessRole.describe(roles) + ")";
   }
 }

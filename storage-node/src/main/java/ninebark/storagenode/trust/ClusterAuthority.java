@@ -12,11 +12,9 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import javax.security.auth.x500.X500Principal;
 import ninebark.storagenode.failure.Failures;
@@ -34,9 +32,9 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * The certificate authority of one cluster, which signs the certificates of its nodes. Its folder
- * holds {@code ca.pem}, which every node needs a copy of, and {@code ca.key}, which should be on no
- * node.
+ * A certificate authority. That of a cluster has no files, and is part of {@link MemberKeys}. A
+ * private authority for HTTPS lies in a folder, with {@code ca.pem} for the clients and the secret
+ * {@code ca.key}.
  */
 public final class ClusterAuthority {
   /** A long period, because replacing the authority requires changes on every node. */
@@ -48,7 +46,7 @@ public final class ClusterAuthority {
   private static final String CERTIFICATE = "ca.pem";
   private static final String KEY = "ca.key";
 
-  /** Empty for the authority of equal machines, which {@link MemberKeys} holds. */
+  /** Empty for the authority of a cluster, which {@link MemberKeys} holds. */
   private final Optional<Path> folder;
 
   private final X509Certificate certificate;
@@ -78,10 +76,7 @@ public final class ClusterAuthority {
     this.cluster = cluster;
   }
 
-  /**
-   * Creates the authority of a new cluster. Never replaces one, because that would exclude every
-   * node.
-   */
+  /** Creates an authority for HTTPS. It never replaces one, because clients may trust that. */
   public static ClusterAuthority init(Path folder, UUID cluster, Instant now) throws IOException {
     Files.createDirectories(folder);
     for (var name : List.of(CERTIFICATE, KEY)) {
@@ -138,47 +133,42 @@ public final class ClusterAuthority {
     return cluster;
   }
 
-  /** Returns the file that every node needs a copy of. */
+  /** Returns the file that clients must trust. */
   public Path certificateFile() {
     return folder.orElseThrow().resolve(CERTIFICATE);
   }
 
   /**
-   * Creates a key and a certificate for a node, in the files {@code NODE.pem} and {@code NODE.key}.
-   * Replaces existing files, so this also renews a node's certificate. Clients may check the hosts.
+   * Creates a key and a certificate for an HTTPS server, in the files {@code NAME.pem} and {@code
+   * NAME.key}. It replaces existing files, so this also renews a certificate.
+   *
+   * @param hosts the names and addresses that clients use; at least one
    */
-  public Issued issue(
-      Path into,
-      String node,
-      Set<ProcessRole> roles,
-      List<String> hosts,
-      Duration validity,
-      Instant now)
+  public Issued issue(Path into, String name, List<String> hosts, Duration validity, Instant now)
       throws IOException {
+    CertificateName.requireValid(name);
     var pair = Pem.newPair();
-    var issued =
-        sign(
-            pair.getPublic(),
-            new CertificateName(cluster, node, roles),
-            hosts,
-            now.plus(validity),
-            now);
-    return Issued.write(into, node, issued, pair.getPrivate());
+    var names = hosts.stream().map(ClusterAuthority::hostName).toList();
+    var issued = signWithNames(leaf(name, pair.getPublic(), now.plus(validity), now), names);
+    return Issued.write(into, name, issued, pair.getPrivate());
   }
 
-  /** Signs a certificate for a key that only the node has. */
-  X509Certificate sign(
-      PublicKey nodeKey, CertificateName name, List<String> hosts, Instant notAfter, Instant now)
+  X509Certificate signMember(PublicKey memberKey, CertificateName name, Instant now)
       throws IOException {
-    var builder = leaf(name.node(), nodeKey, notAfter, now);
+    var names =
+        name.uris().stream()
+            .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
+            .toList();
+    return signWithNames(leaf(name.node(), memberKey, now.plus(VALIDITY), now), names);
+  }
+
+  private X509Certificate signWithNames(
+      JcaX509v3CertificateBuilder builder, List<GeneralName> names) throws IOException {
     builder.addExtension(
         Extension.extendedKeyUsage,
         false,
         new ExtendedKeyUsage(
             new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth}));
-    var names = new ArrayList<GeneralName>();
-    name.uris().forEach(u -> names.add(new GeneralName(GeneralName.uniformResourceIdentifier, u)));
-    hosts.forEach(host -> names.add(hostName(host)));
     builder.addExtension(
         Extension.subjectAlternativeName,
         false,
@@ -187,12 +177,11 @@ public final class ClusterAuthority {
   }
 
   /**
-   * Signs a certificate that names no node. It proves that a join server belongs to the authority,
-   * and gives no access to the cluster.
+   * Signs a certificate that names no node. It proves that a {@link MemberPort} belongs to the
+   * authority, and gives no access to the cluster.
    */
-  X509Certificate signJoinServer(PublicKey server, Instant notAfter, Instant now)
-      throws IOException {
-    return sign(leaf("invitation", server, notAfter, now), key);
+  X509Certificate signWithoutName(PublicKey server, Instant now) throws IOException {
+    return sign(leaf("invitation", server, now.plus(VALIDITY), now), key);
   }
 
   private JcaX509v3CertificateBuilder leaf(

@@ -7,115 +7,66 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
-import ninebark.storagenode.failure.Failures;
-import ninebark.storagenode.file.ReloadedFiles;
 
 /**
- * This node's certificate and key, and the trusted authorities. Changed files are read again for
- * the next connection, so certificates are renewed without a restart.
+ * The certificate and key of a member, and its trust in the other members.
+ *
+ * <p>Many members have the authority's key, so a signature proves little. A peer is accepted only
+ * while the list of members has its key, with the name and the roles that its certificate claims.
+ * The dates of certificates are ignored, because they would cut off a machine with a wrong clock.
  *
  * <p>Threads: safe.
  */
 public final class Credentials {
-  private final Path authorityFile;
-  private final Path certificateFile;
-  private final Path keyFile;
-  private final Optional<Predicate<String>> members;
-  private final ReloadedFiles<Material> material;
+  private final X509ExtendedTrustManager authority;
+  private final X509Certificate certificate;
+  private final X509ExtendedKeyManager keys;
+  private final CertificateName name;
+  private final Members members;
 
-  /**
-   * The content of the files. Chains are checked with objects created once, because connections are
-   * opened often.
-   */
-  private record Material(
-      X509ExtendedTrustManager authorities,
-      List<X509Certificate> chain,
-      PrivateKey key,
-      CertificateName name,
-      Optional<Predicate<String>> members) {
-    /**
-     * Members sign their own certificates, so the dates in them prove nothing, and only the list of
-     * members counts. To check the dates would cut off a machine with a wrong clock.
-     */
-    X509ExtendedTrustManager trustFor(X509Certificate certificate) throws CertificateException {
-      return members.isPresent()
-          ? AuthorityTrust.at(certificate.getNotBefore().toInstant(), authorities)
-          : authorities;
-    }
+  /** The list of members, which is consulted for each connection and each message. */
+  public interface Members {
+    /** Returns true if the key with this fingerprint has the claimed name and roles. */
+    boolean confirm(String key, CertificateName claimed);
   }
 
-  private Credentials(
-      Path authorityFile, Path certificateFile, Path keyFile, Optional<Predicate<String>> members)
-      throws IOException {
+  Credentials(
+      X509Certificate authority, X509Certificate certificate, PrivateKey key, Members members)
+      throws IOException, GeneralSecurityException {
+    this.authority = AuthorityTrust.of(List.of(authority));
+    this.certificate = certificate;
     this.members = members;
-    this.authorityFile = authorityFile;
-    this.certificateFile = certificateFile;
-    this.keyFile = keyFile;
-    material = new ReloadedFiles<>(List.of(authorityFile, certificateFile, keyFile), this::read);
-  }
-
-  /**
-   * @param authority certificates of the cluster's authority; two while it is being replaced
-   * @throws IOException if the files do not match
-   */
-  public static Credentials open(Path authority, Path certificate, Path key) throws IOException {
-    return new Credentials(authority, certificate, key, Optional.empty());
-  }
-
-  /**
-   * @param isMember a further condition on each peer, by the fingerprint of its key
-   */
-  static Credentials open(Path authority, Path certificate, Path key, Predicate<String> isMember)
-      throws IOException {
-    return new Credentials(authority, certificate, key, Optional.of(isMember));
+    keys = new SingleKey(List.of(certificate), key);
+    name = CertificateName.of(certificate);
   }
 
   public X509Certificate certificate() {
-    return current().chain.getFirst();
+    return certificate;
   }
 
   public CertificateName name() {
-    return current().name;
+    return name;
   }
 
   /** Returns the key and certificate, for a library that sets up TLS itself. */
   public X509ExtendedKeyManager keys() {
-    return new ReloadingKey(() -> current().chain, () -> current().key);
+    return keys;
   }
 
-  /**
-   * Returns the trusted certificates, for a library that sets up TLS itself. The other side must
-   * have these roles.
-   */
+  /** Returns the trust in peers with these roles, for a library that sets up TLS itself. */
   public X509ExtendedTrustManager trust(Set<ProcessRole> clients, ProcessRole server) {
-    return new PeerTrust() {
-      @Override
-      public void checkClientTrusted(X509Certificate[] chain, String type)
-          throws CertificateException {
-        trust(current(), roleCheck(clients)).checkClientTrusted(chain, type);
-      }
-
-      @Override
-      public void checkServerTrusted(X509Certificate[] chain, String type)
-          throws CertificateException {
-        trust(current(), roleCheck(Set.of(server))).checkServerTrusted(chain, type);
-      }
-    };
+    return new ClusterTrust(roleCheck(clients), roleCheck(Set.of(server)));
   }
 
   /**
@@ -124,9 +75,11 @@ public final class Credentials {
    */
   public BooleanSupplier acceptance(SSLSession session) {
     try {
-      var key = MemberKeys.fingerprint((X509Certificate) session.getPeerCertificates()[0]);
-      return () -> members.isEmpty() || members.get().test(key);
-    } catch (SSLPeerUnverifiedException _) {
+      var peer = (X509Certificate) session.getPeerCertificates()[0];
+      var key = MemberKeys.fingerprint(peer);
+      var claimed = CertificateName.of(peer);
+      return () -> members.confirm(key, claimed);
+    } catch (SSLPeerUnverifiedException | CertificateException _) {
       return () -> false;
     }
   }
@@ -140,15 +93,14 @@ public final class Credentials {
   }
 
   SslHandler server(Set<ProcessRole> allowed) throws IOException {
-    var now = current();
-    return handler(SslContextBuilder.forServer(keys(now)), now, roleCheck(allowed));
+
+    return handler(SslContextBuilder.forServer(keys), roleCheck(allowed));
   }
 
   SslHandler client(String node, ProcessRole role) throws IOException {
-    var now = current();
+
     return handler(
-        SslContextBuilder.forClient().keyManager(keys(now)),
-        now,
+        SslContextBuilder.forClient().keyManager(keys),
         name -> {
           if (!name.node().equals(node) || !name.roles().contains(role)) {
             throw new CertificateException(
@@ -162,20 +114,14 @@ public final class Credentials {
     void check(CertificateName name) throws CertificateException;
   }
 
-  /** A key store would encrypt the key for each connection, which takes as long as a handshake. */
-  private static X509ExtendedKeyManager keys(Material material) {
-    return new ReloadingKey(material::chain, material::key);
-  }
-
   /**
    * Uses BoringSSL where available: every shard passes here, and the JDK's TLS takes several times
    * as long.
    */
-  private static SslHandler handler(SslContextBuilder side, Material material, PeerCheck check)
-      throws IOException {
+  private SslHandler handler(SslContextBuilder side, PeerCheck check) throws IOException {
     return side.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
         .protocols("TLSv1.3")
-        .trustManager(trust(material, check))
+        .trustManager(new ClusterTrust(check, check))
         .clientAuth(ClientAuth.REQUIRE)
         // The trust manager checks the name in the certificate instead of the host name.
         .endpointIdentificationAlgorithm(null)
@@ -184,84 +130,44 @@ public final class Credentials {
         .newHandler(ByteBufAllocator.DEFAULT);
   }
 
-  private static X509ExtendedTrustManager trust(Material material, PeerCheck check) {
-    return new ClusterTrust(material, check);
-  }
+  /** Trusts the members that pass a check. The host does not matter, because machines may move. */
+  private final class ClusterTrust extends PeerTrust {
+    private final PeerCheck ofClients;
+    private final PeerCheck ofServers;
 
-  private Material current() {
-    return material.reload();
-  }
-
-  private Material read() throws IOException {
-    var authorities = Pem.certificates(authorityFile);
-    var chain = Pem.certificates(certificateFile);
-    var key = ServerKey.readKey(keyFile);
-    try {
-      var name = CertificateName.of(chain.getFirst());
-      if (!ServerKey.isPair(chain.getFirst(), key)) {
-        throw new IOException(keyFile + " does not match the certificate in " + certificateFile);
-      }
-      for (var authority : authorities) {
-        UUID cluster = CertificateName.cluster(authority);
-        if (!cluster.equals(name.cluster())) {
-          throw new IOException(
-              "%s belongs to cluster %s, the authority in %s to cluster %s"
-                  .formatted(certificateFile, name.cluster(), authorityFile, cluster));
-        }
-      }
-      var found = new Material(AuthorityTrust.of(authorities), chain, key, name, members);
-      found
-          .trustFor(chain.getFirst())
-          .checkClientTrusted(chain.toArray(X509Certificate[]::new), "EC");
-      return found;
-    } catch (GeneralSecurityException refused) {
-      throw new IOException(
-          certificateFile + ": cannot be used: " + Failures.describe(refused), refused);
-    }
-  }
-
-  /**
-   * Trusts a peer if the authority signed its certificate, for this cluster and for an allowed
-   * role. The host does not matter, because nodes may move.
-   */
-  private static final class ClusterTrust extends PeerTrust {
-    private final Material material;
-    private final PeerCheck check;
-
-    ClusterTrust(Material material, PeerCheck check) {
-      this.material = material;
-      this.check = check;
+    ClusterTrust(PeerCheck ofClients, PeerCheck ofServers) {
+      this.ofClients = ofClients;
+      this.ofServers = ofServers;
     }
 
-    private void checkName(X509Certificate[] chain) throws CertificateException {
-      var name = CertificateName.of(chain[0]);
-      if (!name.cluster().equals(material.name.cluster())) {
-        throw new CertificateException(name + " belongs to cluster " + name.cluster());
+    private X509ExtendedTrustManager ignoringDates(X509Certificate peer)
+        throws CertificateException {
+      return AuthorityTrust.at(peer.getNotBefore().toInstant(), authority);
+    }
+
+    private CertificateName confirmedName(X509Certificate peer) throws CertificateException {
+      var claimed = CertificateName.of(peer);
+      if (!claimed.cluster().equals(name.cluster())) {
+        throw new CertificateException(claimed + " belongs to cluster " + claimed.cluster());
       }
-      var members = material.members;
-      if (members.isPresent() && !members.get().test(MemberKeys.fingerprint(chain[0]))) {
-        throw new CertificateException(name.node() + " is not on the list of members");
+      if (!members.confirm(MemberKeys.fingerprint(peer), claimed)) {
+        throw new CertificateException(claimed + " is not on the list of members");
       }
-      check.check(name);
+      return claimed;
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      material.trustFor(chain[0]).checkClientTrusted(chain, type);
-      checkName(chain);
+      ignoringDates(chain[0]).checkClientTrusted(chain, type);
+      ofClients.check(confirmedName(chain[0]));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      material.trustFor(chain[0]).checkServerTrusted(chain, type);
-      checkName(chain);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return material.authorities.getAcceptedIssuers();
+      ignoringDates(chain[0]).checkServerTrusted(chain, type);
+      ofServers.check(confirmedName(chain[0]));
     }
   }
 }

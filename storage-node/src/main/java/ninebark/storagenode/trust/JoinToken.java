@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import ninebark.storagenode.failure.Failures;
 
 /**
- * The text that a new node needs to get its certificate: the address of the join server, the
- * fingerprint of the authority, and a secret that is valid for one request. Its format is
+ * The text with which a machine joins a cluster: the address of a member, the fingerprint of the
+ * cluster's authority, and a secret that admits one machine. Its format is
  *
  * <pre>
  * base64url( secret, 16 bytes; SHA-256 of the authority's certificate, 32 bytes ) @ HOST:PORT
@@ -83,13 +83,6 @@ public record JoinToken(ByteBuffer secret, ByteBuffer authority, String host, in
     var own = new byte[SECRET_BYTES];
     secret.get(0, own);
     return HexFormat.of().formatHex(own);
-  }
-
-  /** Compares in constant time, so that the time reveals nothing about the secret. */
-  boolean isSecret(byte[] given) {
-    var own = new byte[SECRET_BYTES];
-    secret.get(0, own);
-    return MessageDigest.isEqual(own, given);
   }
 
   private static ByteBuffer fingerprint(X509Certificate certificate)

@@ -1,8 +1,6 @@
 package ninebark.storagenode.trust;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -10,33 +8,33 @@ import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.Predicate;
 import javax.net.ssl.X509ExtendedKeyManager;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.record.Since;
 
 /**
- * The keys of one member of a cluster of equal machines: its own key pair, and the cluster's
- * authority. Every member has the authority's key, so it renews its own certificate, and no machine
- * is needed for that. A certificate alone therefore proves little, and members also require that
- * the {@linkplain #fingerprint key} in it is on their list.
+ * The keys of one member of a cluster: its own key pair, and the cluster's authority. A member that
+ * has the authority's key signs its own certificate at each start. A member that only stores
+ * receives its certificate when it joins. Neither needs a renewal; see {@link Credentials}.
  *
  * <p>All components are DER in Base64.
+ *
+ * @param authorityKey empty for a member that only stores
+ * @param certificate present for a member that only stores
  */
 public record MemberKeys(
-    String authorityCertificate, String authorityKey, String publicKey, String privateKey) {
-  /** The lifetime of a member's certificate. */
-  public static final Duration VALIDITY = Duration.ofDays(90);
-
-  public static final String AUTHORITY_FILE = "ca.pem";
-  public static final String CERTIFICATE_FILE = "member.pem";
-  public static final String KEY_FILE = "member.key";
+    String authorityCertificate,
+    String authorityKey,
+    String publicKey,
+    String privateKey,
+    @Since(3) Optional<String> certificate) {
 
   /** Creates a key pair, and a new authority for a cluster. */
   public static MemberKeys generate(UUID cluster, Instant now) throws IOException {
@@ -47,7 +45,8 @@ public record MemberKeys(
           encode(authority.certificate().getEncoded()),
           encode(authority.key().getEncoded()),
           encode(pair.getPublic().getEncoded()),
-          encode(pair.getPrivate().getEncoded()));
+          encode(pair.getPrivate().getEncoded()),
+          Optional.empty());
     } catch (GeneralSecurityException unsupported) {
       throw unusable(unsupported);
     }
@@ -55,79 +54,77 @@ public record MemberKeys(
 
   /** Returns the same key pair with the authority of the cluster that the machine has joined. */
   public MemberKeys withAuthority(String certificate, String key) {
-    return new MemberKeys(certificate, key, publicKey, privateKey);
+    return new MemberKeys(certificate, key, publicKey, privateKey, Optional.empty());
+  }
+
+  /** Returns the same key pair with a result of {@link #sign}, and without any authority's key. */
+  public MemberKeys withCertificate(String authority, String signed) {
+    return new MemberKeys(authority, "", publicKey, privateKey, Optional.of(signed));
   }
 
   /** Returns the cluster of the authority. */
   public UUID cluster() throws IOException {
-    return authority().cluster();
+    try {
+      return CertificateName.cluster(parseCertificate(authorityCertificate));
+    } catch (GeneralSecurityException damaged) {
+      throw unusable(damaged);
+    }
   }
 
   /** Returns the SHA-256 of the public key in hexadecimal, by which members know each other. */
   public String fingerprint() {
+    return fingerprint(publicKey);
+  }
+
+  /** Returns the fingerprint of a {@link #publicKey}. */
+  public static String fingerprint(String publicKey) {
     return Sha256.hex(decode(publicKey));
   }
 
-  static String fingerprint(X509Certificate certificate) {
+  public static String fingerprint(X509Certificate certificate) {
     return Sha256.hex(certificate.getPublicKey().getEncoded());
   }
 
-  /**
-   * Writes the files of the member's certificate into a folder, and opens them.
-   *
-   * @param isMember decides by the fingerprint of a peer's key, for each connection and message
-   */
-  public Credentials credentials(Path folder, String node, Instant now, Predicate<String> isMember)
+  /** Returns the means by which this member and its peers authenticate each other. */
+  public Credentials credentials(
+      String node, Set<ProcessRole> roles, Instant now, Credentials.Members members)
       throws IOException {
-    Files.createDirectories(folder);
-    Pem.write(folder.resolve(AUTHORITY_FILE), authority().certificate());
-    Pem.write(folder.resolve(KEY_FILE), ownKey());
-    issue(folder, node, now);
-    return Credentials.open(
-        folder.resolve(AUTHORITY_FILE),
-        folder.resolve(CERTIFICATE_FILE),
-        folder.resolve(KEY_FILE),
-        isMember);
-  }
-
-  /**
-   * Replaces the certificate in the folder of {@link #credentials} if half of its lifetime is over,
-   * or if it is not valid yet, because the clock was ahead when it was issued. New connections use
-   * the new certificate.
-   */
-  public void renewIfDue(Path folder, Credentials credentials, Instant now) throws IOException {
-    var present = credentials.certificate();
-    if (now.plus(VALIDITY.dividedBy(2)).isAfter(present.getNotAfter().toInstant())
-        || now.isBefore(present.getNotBefore().toInstant())) {
-      issue(folder, credentials.name().node(), now);
+    var own = certificate.isPresent() ? certificate.get() : sign(publicKey, node, roles, now);
+    try {
+      return new Credentials(
+          parseCertificate(authorityCertificate), parseCertificate(own), ownKey(), members);
+    } catch (GeneralSecurityException damaged) {
+      throw unusable(damaged);
     }
   }
 
-  private void issue(Path folder, String node, Instant now) throws IOException {
-    var authority = authority();
-    var name = new CertificateName(authority.cluster(), node, EnumSet.allOf(ProcessRole.class));
-    Pem.write(
-        folder.resolve(CERTIFICATE_FILE),
-        authority.sign(ownPublicKey(), name, List.of(), now.plus(VALIDITY), now));
+  /** Returns the certificate for the public key of a member. It needs the authority's key. */
+  public String sign(String memberKey, String node, Set<ProcessRole> roles, Instant now)
+      throws IOException {
+    var name = new CertificateName(cluster(), node, roles);
+    try {
+      return encode(authority().signMember(parsePublicKey(memberKey), name, now).getEncoded());
+    } catch (GeneralSecurityException unsupported) {
+      throw unusable(unsupported);
+    }
   }
 
-  /** Returns the key for a {@link MemberPort}, with a certificate that names no node. */
+  /** Returns the key for a {@link MemberPort}, where only the key and the authority count. */
   X509ExtendedKeyManager keyManager() throws IOException {
-    var authority = authority();
-    var now = Instant.now();
-    var chain =
-        List.of(
-            authority.signJoinServer(ownPublicKey(), now.plus(VALIDITY), now),
-            authority.certificate());
-    var key = ownKey();
-    return new ReloadingKey(() -> chain, () -> key);
+    var own =
+        certificate.isPresent()
+            ? parseCertificate(certificate.get())
+            : authority().signWithoutName(parsePublicKey(publicKey), Instant.now());
+    return new SingleKey(List.of(own, parseCertificate(authorityCertificate)), ownKey());
+  }
+
+  private static X509Certificate parseCertificate(String text) throws IOException {
+    return Pem.certificates("the keys of this machine", decode(text)).getFirst();
   }
 
   ClusterAuthority authority() throws IOException {
     try {
-      var certificate =
-          Pem.certificates("the cluster's authority", decode(authorityCertificate)).getFirst();
-      return ClusterAuthority.of(certificate, parseKey(authorityKey));
+      return ClusterAuthority.of(parseCertificate(authorityCertificate), parseKey(authorityKey));
     } catch (GeneralSecurityException damaged) {
       throw unusable(damaged);
     }
@@ -137,7 +134,7 @@ public record MemberKeys(
     return parseKey(privateKey);
   }
 
-  private PublicKey ownPublicKey() throws IOException {
+  private static PublicKey parsePublicKey(String publicKey) throws IOException {
     try {
       return KeyFactory.getInstance("EC").generatePublic(new X509EncodedKeySpec(decode(publicKey)));
     } catch (GeneralSecurityException damaged) {

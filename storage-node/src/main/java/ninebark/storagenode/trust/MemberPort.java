@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port on which a member of a cluster of equal machines admits new machines, and answers other
- * members that cannot reach the index. It carries one request and one reply for each connection.
+ * The port on which a member of a cluster admits new machines, and answers other members that
+ * cannot reach the index. It carries one request and one reply for each connection.
  *
  * <p>Both sides present their permanent keys in a TLS 1.3 handshake. A member is recognized by its
  * key. A new machine shares a secret with the member instead: that of a token, or the cluster's
@@ -51,10 +51,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemberPort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPort.class);
+  private static final String TLS = "TLSv1.3";
   private static final int MAGIC = 0x4e424d42;
   private static final int VERSION = 1;
   private static final int PROOF_BYTES = 32;
-  private static final int MAX_REQUEST_BYTES = 4 << 10;
+  private static final int MAX_REQUEST_BYTES = 256 << 10;
   private static final int MAX_REPLY_BYTES = 1 << 20;
   private static final int MAX_CALLERS = 32;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -145,6 +146,15 @@ public final class MemberPort implements AutoCloseable {
           .map(InetAddress::getHostAddress);
     } catch (IOException noRoute) {
       return Optional.empty();
+    }
+  }
+
+  /** Returns true if this machine can listen on an address. */
+  public static boolean isOwnAddress(String host) {
+    try (var _ = new DatagramSocket(new InetSocketAddress(host, 0))) {
+      return true;
+    } catch (IOException foreign) {
+      return false;
     }
   }
 
@@ -265,7 +275,7 @@ public final class MemberPort implements AutoCloseable {
   /** Each connection has a context of its own, so that no session is resumed. */
   private static SSLSocketFactory sockets(MemberKeys keys) throws IOException {
     try {
-      var context = SSLContext.getInstance(JoinServer.TLS);
+      var context = SSLContext.getInstance(TLS);
       context.init(new KeyManager[] {keys.keyManager()}, new TrustManager[] {new AnyKey()}, null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException unsupported) {
@@ -275,7 +285,7 @@ public final class MemberPort implements AutoCloseable {
 
   private static byte[] proof(SSLSocket socket, String side, Optional<String> secret)
       throws IOException {
-    if (!socket.getSession().getProtocol().equals(JoinServer.TLS)) {
+    if (!socket.getSession().getProtocol().equals(TLS)) {
       throw new IOException("expected TLS 1.3");
     }
     if (secret.isEmpty()) {

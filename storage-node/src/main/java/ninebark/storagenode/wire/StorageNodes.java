@@ -11,12 +11,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -47,7 +45,7 @@ public final class StorageNodes implements AutoCloseable {
 
   private final UUID cluster;
   private final Function<Address, NodeClient> newClient;
-  private final Set<String> configured = new HashSet<>();
+
   private final EventLoopGroup loops;
 
   private volatile NodeSet nodes;
@@ -91,7 +89,7 @@ public final class StorageNodes implements AutoCloseable {
                 _ -> {});
     var first = new LinkedHashMap<String, NodeClient>();
     for (var node : addresses) {
-      configured.add(node.node());
+
       first.put(node.node(), newClient.apply(node));
     }
     nodes = new NodeSet(0, first);
@@ -123,74 +121,27 @@ public final class StorageNodes implements AutoCloseable {
   }
 
   /**
-   * Sets the nodes that joined after the start. Connects to new ones and disconnects from those no
-   * longer listed; configured nodes stay.
+   * Connects to new nodes and new addresses, and disconnects from those that are no longer listed.
    */
-  public synchronized void setJoinedNodes(Collection<Address> joined) {
-    var before = nodes.clients;
-    var now = new LinkedHashMap<>(before);
-    var wanted = joined.stream().map(Address::node).collect(Collectors.toSet());
-    var removed = new ArrayList<NodeClient>();
-    for (var name : before.keySet()) {
-      if (!configured.contains(name) && !wanted.contains(name)) {
-        removed.add(now.remove(name));
+  public synchronized void setNodes(Collection<Address> listed) {
+    if (loops.isShuttingDown()) {
+      return;
+    }
+    var unused = new LinkedHashMap<>(nodes.clients);
+    var now = new LinkedHashMap<String, NodeClient>();
+    for (var node : listed) {
+      var known = unused.get(node.node());
+      if (known != null && known.address().equals(node)) {
+        now.put(node.node(), unused.remove(node.node()));
+      } else if (!now.containsKey(node.node())) {
+        now.put(node.node(), newClient.apply(node));
+        now.get(node.node()).start();
       }
     }
-    for (var node : joined) {
-      if (!now.containsKey(node.node())) {
-        var client = newClient.apply(node);
-        now.put(node.node(), client);
-        client.start();
-      }
-    }
-    if (!now.keySet().equals(before.keySet())) {
+    if (!now.equals(nodes.clients)) {
       nodes = new NodeSet(nodes.version + 1, now);
     }
-    removed.forEach(NodeClient::close);
-  }
-
-  /** Returns a node's address; empty if the node is unknown. */
-  public Optional<Address> address(String node) {
-    return Optional.ofNullable(nodes.clients.get(node)).map(NodeClient::address);
-  }
-
-  /**
-   * Returns the disks of a node that are not in the map yet. The node need not be known.
-   *
-   * @throws IOException if the node does not respond in time, or if a new disk is not empty. Such a
-   *     disk may have belonged to this cluster before, and its shards could be outdated
-   */
-  public List<DiskLocation> findNewDisks(Address node, List<DiskLocation> inMap, Deadline deadline)
-      throws IOException {
-    var ids = inMap.stream().map(DiskLocation::disk).collect(Collectors.toSet());
-    var client = newClient.apply(node);
-    client.start();
-    try {
-      while (!client.isUp()) {
-        if (deadline.left().isZero()) {
-          throw new IOException(node + " cannot be reached: " + client.lastFailure());
-        }
-        Thread.sleep(POLL_INTERVAL);
-      }
-      var locations = new ArrayList<DiskLocation>();
-      for (var served : client.welcome().orElseThrow().disks()) {
-        var location = served.location();
-        if (!ids.contains(location.disk())) {
-          if (!new RemoteDisk(location.disk(), client).list(Optional.empty(), 1).isEmpty()) {
-            throw new IOException(
-                "disk %s is not in the cluster map but holds shards; initialize it again"
-                    .formatted(location.disk()));
-          }
-          locations.add(location);
-        }
-      }
-      return locations;
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for " + node, interrupted);
-    } finally {
-      client.close();
-    }
+    unused.values().forEach(NodeClient::close);
   }
 
   /**

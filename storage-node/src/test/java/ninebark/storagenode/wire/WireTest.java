@@ -72,9 +72,7 @@ import ninebark.storagenode.task.PeerUnreachableException;
 import ninebark.storagenode.trace.SampledRequest;
 import ninebark.storagenode.trace.Step;
 import ninebark.storagenode.trace.Trace;
-import ninebark.storagenode.trust.ClusterAuthority;
 import ninebark.storagenode.trust.ClusterSecurity;
-import ninebark.storagenode.trust.Credentials;
 import ninebark.storagenode.trust.MemberKeys;
 import ninebark.storagenode.trust.ProcessRole;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -90,6 +88,8 @@ class WireTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path folder;
+
+  private Optional<MemberKeys> authority = Optional.empty();
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final RocksMemory memory = new RocksMemory(32 << 20, 16 << 20);
   private final List<AutoCloseable> resources = new ArrayList<>();
@@ -113,29 +113,21 @@ class WireTest {
     }
   }
 
-  private ClusterAuthority authority() throws IOException {
-    var ca = folder.resolve("ca");
-    return Files.exists(ca)
-        ? ClusterAuthority.open(ca)
-        : ClusterAuthority.init(ca, CLUSTER, Instant.now());
+  private MemberKeys authority() throws IOException {
+    if (authority.isEmpty()) {
+      authority = Optional.of(MemberKeys.generate(CLUSTER, Instant.now()));
+    }
+    return authority.get();
   }
 
   private ClusterSecurity security(String name, ProcessRole... roles) throws IOException {
     return security(authority(), name, roles);
   }
 
-  private ClusterSecurity security(ClusterAuthority authority, String name, ProcessRole... roles)
+  private static ClusterSecurity security(MemberKeys keys, String name, ProcessRole... roles)
       throws IOException {
-    var issued =
-        authority.issue(
-            folder.resolve("certs-" + authority.cluster()),
-            name,
-            EnumSet.copyOf(List.of(roles)),
-            List.of("127.0.0.1"),
-            Duration.ofDays(1),
-            Instant.now());
     return new ClusterSecurity.MutualTls(
-        Credentials.open(authority.certificateFile(), issued.certificate(), issued.key()));
+        keys.credentials(name, Set.of(roles), Instant.now(), (_, _) -> true));
   }
 
   private Running node(int number, int port) throws IOException {
@@ -422,8 +414,8 @@ class WireTest {
   @Test
   void a_peer_of_another_cluster_is_refused_before_its_first_request() throws Exception {
     node(1, 0);
-    var foreign = ClusterAuthority.init(folder.resolve("ca-2"), new UUID(9, 9), Instant.now());
-    var sameCluster = ClusterAuthority.init(folder.resolve("ca-3"), CLUSTER, Instant.now());
+    var foreign = MemberKeys.generate(new UUID(9, 9), Instant.now());
+    var sameCluster = MemberKeys.generate(CLUSTER, Instant.now());
     for (var security :
         List.of(
             security(foreign, "gateway-1", ProcessRole.GATEWAY),
@@ -683,20 +675,9 @@ class WireTest {
 
   private ClusterSecurity member(MemberKeys keys, String name, AtomicBoolean isPeerMember)
       throws IOException {
-    var files = folder.resolve("certs-" + name);
-    return new ClusterSecurity.MutualTls(
-        keys.credentials(files, name, Instant.now(), _ -> isPeerMember.get()));
-  }
 
-  @Test
-  void certificates_are_renewed_while_the_node_runs() throws Exception {
-    var old = (ClusterSecurity.MutualTls) security("node-1", ProcessRole.STORAGE);
-    var first = old.credentials().certificate().getSerialNumber();
-    node(1, 0, old);
-    connectAll();
-    security("node-1", ProcessRole.STORAGE);
-    await(() -> !old.credentials().certificate().getSerialNumber().equals(first));
-    connectAll();
+    return new ClusterSecurity.MutualTls(
+        keys.credentials(name, ProcessRole.ALL, Instant.now(), (_, _) -> isPeerMember.get()));
   }
 
   @Test

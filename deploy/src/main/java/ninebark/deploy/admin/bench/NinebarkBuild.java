@@ -25,7 +25,7 @@ import ninebark.deploy.setup.credentials.RootCredentials;
  */
 record NinebarkBuild(String name, String version, Path script, Path jar) implements ComparedStore {
   private static final LocalCluster.Shape CLUSTER =
-      new LocalCluster.Shape(3, 3, 4, 0, 1, false, true);
+      new LocalCluster.Shape(3, 3, 0, 4, 0, 0, false, true);
 
   /** With the default of a quarter of an hour, the deleted uploads would fill the device. */
   private static final String NO_GRACE = "garbage-collection: {grace: 0 s}\n";
@@ -76,9 +76,7 @@ record NinebarkBuild(String name, String version, Path script, Path jar) impleme
           case SYNC, SERVER, HTTPS ->
               ", one server with its default folders as disks, with erasure coding and encryption."
                   + " While rates are measured, it frees the space of deleted objects at once, unlike by default.";
-          case CLUSTER ->
-              ", as a cluster of three storage nodes with four folders each, and a gateway that"
-                  + " holds the index.";
+          case CLUSTER -> ", as a cluster of three machines with all roles and four folders each.";
           case DRIVES -> ", on eight modelled drives, with its index outside them.";
         };
   }

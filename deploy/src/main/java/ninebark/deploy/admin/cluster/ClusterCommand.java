@@ -3,8 +3,11 @@ package ninebark.deploy.admin.cluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import ninebark.deploy.admin.client.CommandGroup;
 import ninebark.metadata.raft.IndexGroup;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.trust.ProcessRole;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -16,8 +19,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Run a test cluster of several processes on this machine.",
       "",
-      "The first start creates the processes' certificates. Use such a cluster to see how Ninebark",
-      "handles failures. It does not protect data, because everything is on one machine."
+      "By default it has three machines with all roles. Use such a cluster to see how Ninebark handles failures. It does not protect data, because everything is on one machine."
     },
     synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand extends CommandGroup {
@@ -44,34 +46,33 @@ public final class ClusterCommand extends CommandGroup {
               description = "Availability zones of a new cluster (default: ${DEFAULT-VALUE}).")
           int azs,
       @Option(
+              names = "--machines",
+              paramLabel = "N",
+              description =
+                  "Processes with all roles (default: 3, or 0 with --nodes, --replicas or --gateways).")
+          Optional<Integer> withAllRoles,
+      @Option(
               names = "--nodes",
               paramLabel = "N",
-              defaultValue = "8",
-              description =
-                  "Storage nodes of a new cluster, distributed over the AZs (default:"
-                      + " ${DEFAULT-VALUE}).")
-          int nodes,
+              description = "Processes that only store (default: 8 without machines).")
+          Optional<Integer> onlyStorage,
       @Option(
               names = "--disks",
               paramLabel = "N",
-              defaultValue = "2",
-              description = "Disks of each node (default: ${DEFAULT-VALUE}).")
-          int disks,
+              description =
+                  "Disks of each process that stores (default: 4, or 2 without machines).")
+          Optional<Integer> diskCount,
       @Option(
               names = "--replicas",
               paramLabel = "N",
-              defaultValue = "3",
-              description = {
-                "Index replicas of a new cluster, one process each: 0, 1, 3, or 5 to 15. With 0,",
-                "the single gateway contains the index (default: ${DEFAULT-VALUE})."
-              })
-          int replicas,
+              description =
+                  "Processes that only hold the index. If there are neither these nor machines, the gateways hold it (default: 3 without machines).")
+          Optional<Integer> onlyIndex,
       @Option(
               names = "--gateways",
               paramLabel = "N",
-              defaultValue = "2",
-              description = "Gateways of a new cluster (default: ${DEFAULT-VALUE}).")
-          int gateways,
+              description = "Processes that only serve S3 (default: 2 without machines).")
+          Optional<Integer> onlyGateway,
       @Option(
               names = "--networks",
               description = {
@@ -89,21 +90,32 @@ public final class ClusterCommand extends CommandGroup {
               })
           boolean production)
       throws IOException, InterruptedException {
-    if (azs < 1 || nodes < azs || nodes > 64 || disks < 1 || disks > 64) {
-      throw invalid("expected 1 to 64 nodes with 1 to 64 disks each, and at least one node per AZ");
-    }
-    if (replicas < 0 || replicas == 2 || replicas == 4 || replicas > IndexGroup.MAX_REPLICAS) {
-      throw invalid("--replicas: expected 0, 1, 3, or 5 to " + IndexGroup.MAX_REPLICAS);
-    }
-    if (gateways < 1 || gateways > 16 || (replicas == 0 && gateways != 1)) {
-      throw invalid("--gateways: expected 1 to 16, and exactly 1 with --replicas 0");
-    }
+    int machines =
+        withAllRoles.orElse(
+            onlyStorage.or(() -> onlyIndex).or(() -> onlyGateway).isPresent() ? 0 : 3);
+    int nodes = onlyStorage.orElse(machines == 0 ? 8 : 0);
+    int disks = diskCount.orElse(machines == 0 ? 2 : 4);
+    int replicas = onlyIndex.orElse(machines == 0 ? 3 : 0);
+    int gateways = onlyGateway.orElse(machines == 0 ? 2 : 0);
+    requireRange("--azs", azs, 1, 64);
+    requireRange("--machines", machines, 0, 16);
+    requireRange("--nodes", nodes, machines == 0 ? azs : 0, 64);
+    requireRange("--disks", disks, 1, 64);
+    requireRange("--replicas", replicas, 0, IndexGroup.MAX_REPLICAS);
+    requireRange("--gateways", gateways, machines == 0 ? 1 : 0, IndexGroup.MAX_REPLICAS);
     var cluster =
         LocalCluster.openOrCreate(
             folder.path,
-            new LocalCluster.Shape(azs, nodes, disks, replicas, gateways, networks, production));
+            new LocalCluster.Shape(
+                azs, machines, nodes, disks, replicas, gateways, networks, production));
     cluster.startAll();
     print(cluster.describe());
+  }
+
+  private void requireRange(String option, int value, int least, int most) {
+    if (value < least || value > most) {
+      throw invalid("%s: found %d, expected %d to %d".formatted(option, value, least, most));
+    }
   }
 
   @Command(name = "stop", description = "Stop all processes, gateways first.")
@@ -116,9 +128,7 @@ public final class ClusterCommand extends CommandGroup {
     print(LocalCluster.open(folder.path).describe());
   }
 
-  @Command(
-      name = "add-node",
-      description = "Start one more storage node and add it to the cluster.")
+  @Command(name = "add-node", description = "Start one more process and add it to the cluster.")
   void addNode(
       @CommandLine.Mixin Folder folder,
       @Option(
@@ -127,11 +137,22 @@ public final class ClusterCommand extends CommandGroup {
               defaultValue = "2",
               description = "Disks of the new node (default: ${DEFAULT-VALUE}).")
           int disks,
+      @Option(
+              names = "--roles",
+              paramLabel = "ROLE,...",
+              defaultValue = "storage",
+              description = "Its roles (default: ${DEFAULT-VALUE}).")
+          String roles,
       @Parameters(paramLabel = "AZ", description = "Availability zone, such as az-2 or 2.")
           String az)
       throws IOException, InterruptedException {
-    var added = LocalCluster.addNode(folder.path, numbered("az-", az), disks);
-    print(added.name() + " is running and takes part in storing data\n");
+    try {
+      var _ = ProcessRole.parseAll(roles);
+    } catch (IllegalArgumentException unknown) {
+      throw invalid(Failures.describe(unknown));
+    }
+    var added = LocalCluster.addNode(folder.path, numbered("az-", az), roles, disks);
+    print(added.name() + " is running and has joined the cluster\n");
   }
 
   @Command(name = "kill-node", description = "Kill processes immediately, like kill -9.")
@@ -140,7 +161,7 @@ public final class ClusterCommand extends CommandGroup {
       @Parameters(
               paramLabel = "NODE",
               arity = "1..*",
-              description = "Process name, such as node-3, 3, index-1 or gateway-1.")
+              description = "Process name, such as machine-1, node-3, 3, index-1 or gateway-1.")
           List<String> nodes)
       throws IOException, InterruptedException {
     var cluster = LocalCluster.open(folder.path);
@@ -155,16 +176,14 @@ public final class ClusterCommand extends CommandGroup {
       @Parameters(
               paramLabel = "NODE",
               arity = "1..*",
-              description = "Process name, such as node-3, 3, index-1 or gateway-1.")
+              description = "Process name, such as machine-1, node-3, 3, index-1 or gateway-1.")
           List<String> nodes)
       throws IOException, InterruptedException {
     var cluster = LocalCluster.open(folder.path);
     cluster.start(nodes.stream().map(node -> member(cluster, node)).toList());
   }
 
-  @Command(
-      name = "kill-az",
-      description = "Kill all storage nodes and index replicas of an AZ at the same time.")
+  @Command(name = "kill-az", description = "Kill all processes of an AZ at the same time.")
   void killAz(
       @CommandLine.Mixin Folder folder,
       @Parameters(paramLabel = "AZ", description = "Availability zone, such as az-2 or 2.")
@@ -185,7 +204,7 @@ public final class ClusterCommand extends CommandGroup {
       @CommandLine.Mixin Folder folder,
       @Parameters(
               paramLabel = "NODE",
-              description = "Process name, such as node-3, 3, index-1 or gateway-1.")
+              description = "Process name, such as machine-1, node-3, 3, index-1 or gateway-1.")
           String node,
       @Option(
               names = "--from",

@@ -14,40 +14,44 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
-import ninebark.deploy.admin.client.AdminClient;
-import ninebark.deploy.admin.client.LocalServer;
-import ninebark.deploy.admin.disk.NodeCommand;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.JoinOptions;
+import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.Membership;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.client.AdminConnection;
-import ninebark.storagenode.trust.ClusterAuthority;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.trust.ProcessRole;
 
 /**
- * A test cluster of several processes on this machine. Its folder contains the certificate
- * authority in {@code ca}, and one folder per process with {@code ninebark.yaml}, {@code data},
- * {@code log} and {@code pid}. The last one holds the process id and its start time, because the
- * system reuses process ids. The file {@code java-options} has the JVM options of all processes, if
- * they run as in production.
+ * A test cluster of several processes on this machine. They are ordinary members, which find each
+ * other with the secret in the cluster's folder. Each has a folder with {@code ninebark.yaml}, its
+ * {@code variables}, {@code data}, {@code log} and {@code pid}. The last one holds the process id
+ * and its start time, because the system reuses process ids. The file {@code java-options} has the
+ * JVM options of all processes, if they run as in production.
  */
 public final class LocalCluster {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-  private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(365);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final String SECRET = "cluster.secret";
+  private static final String VARIABLES = "variables";
+  private static final String MACHINE = "machine-";
   private static final String NODE = "node-";
   private static final String GATEWAY = "gateway-";
   private static final String INDEX_REPLICA = "index-";
@@ -95,20 +99,23 @@ public final class LocalCluster {
   /** The script that starts the processes and chooses their JVM options, if one is used. */
   private final Optional<Path> launcher;
 
-  /** One process of the cluster. */
-  public record Member(String name, Path folder, NinebarkConfig config) {
+  /**
+   * One process of the cluster.
+   *
+   * @param variables its {@link JoinOptions}; none for a single server
+   */
+  public record Member(
+      String name, Path folder, NinebarkConfig config, Map<String, String> variables) {
     boolean isGateway() {
-      return name.startsWith(GATEWAY) || name.equals(SERVER);
+      return ProcessRole.parseAll(roles()).contains(ProcessRole.GATEWAY);
     }
 
-    String roles() {
-      if (name.equals(SERVER)) {
-        return "all";
-      }
-      if (isGateway()) {
-        return config.cluster().indexReplicas().isEmpty() ? "gateway,index" : "gateway";
-      }
-      return name.startsWith(INDEX_REPLICA) ? "index" : "storage";
+    public String roles() {
+      return variables.getOrDefault(JoinOptions.ROLES_VARIABLE, "all");
+    }
+
+    public String az() {
+      return variables.getOrDefault(JoinOptions.AZ_VARIABLE, "");
     }
 
     public Optional<ProcessHandle> process() throws IOException {
@@ -170,33 +177,43 @@ public final class LocalCluster {
   }
 
   /**
-   * Size of a new cluster. Each replica has a process; with 0, the single gateway contains the
-   * index. With networks, each process has its own instead of the loopback.
+   * Size of a new cluster. Without machines and replicas, the gateways contain the index.
    *
+   * @param machines processes with all roles
+   * @param networks true if each process has a network of its own instead of the loopback
    * @param production true if the processes run with the JVM options of the launcher
    */
   public record Shape(
       int azs,
+      int machines,
       int nodes,
       int disks,
       int replicas,
       int gateways,
       boolean networks,
       boolean production) {
-    private List<String> names() {
-      var names = new ArrayList<String>();
-      numbered(NODE, nodes, names);
-      numbered(INDEX_REPLICA, replicas, names);
-      numbered(GATEWAY, gateways, names);
-      return names;
+    /**
+     * Returns the processes, beginning with one that has the index and so can found the cluster.
+     */
+    private List<Planned> processes() {
+      return Stream.of(
+              numbered(MACHINE, machines, "all"),
+              numbered(INDEX_REPLICA, replicas, "index"),
+              numbered(GATEWAY, gateways, machines + replicas == 0 ? "gateway,index" : "gateway"),
+              numbered(NODE, nodes, "storage"))
+          .flatMap(List::stream)
+          .toList();
     }
 
-    private static void numbered(String prefix, int count, List<String> names) {
-      for (int number = 1; number <= count; number++) {
-        names.add(prefix + number);
-      }
+    /** Assigns AZs in turn. */
+    private List<Planned> numbered(String prefix, int count, String roles) {
+      return IntStream.range(0, count)
+          .mapToObj(at -> new Planned(prefix + (at + 1), "az-" + (at % azs + 1), roles, disks))
+          .toList();
     }
   }
+
+  private record Planned(String name, String az, String roles, int diskCount) {}
 
   public static LocalCluster openOrCreate(Path folder, Shape shape) throws IOException {
     if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
@@ -215,7 +232,9 @@ public final class LocalCluster {
       for (var each : folders.sorted().toList()) {
         var file = each.resolve(CONFIG);
         if (Files.exists(file)) {
-          found.add(new Member(each.getFileName().toString(), each, ConfigFile.read(file)));
+          found.add(
+              new Member(
+                  each.getFileName().toString(), each, ConfigFile.read(file), variables(each)));
         }
       }
     } catch (ConfigException changed) {
@@ -238,84 +257,23 @@ public final class LocalCluster {
     if (shape.production()) {
       Files.write(root.resolve(JAVA_OPTIONS), PRODUCTION_FLAGS);
     }
-    var ca = root.resolve("ca");
-    var authority =
-        Files.exists(ca.resolve("ca.key"))
-            ? ClusterAuthority.open(ca)
-            : ClusterAuthority.init(ca, UUID.randomUUID(), Instant.now());
+    Folders.writePrivately(root.resolve(SECRET), UUID.randomUUID().toString());
+    var planned = shape.processes();
     var networks =
         shape.networks()
-            ? Optional.of(Networks.create(root, shape.names()))
+            ? Optional.of(Networks.create(root, planned.stream().map(Planned::name).toList()))
             : Optional.<Networks>empty();
-    UnaryOperator<String> host = name -> networks.map(all -> all.address(name)).orElse(LOOPBACK);
-    var ports =
-        FreePorts.find(2 * (shape.nodes() + shape.replicas() + shape.gateways())).iterator();
-    var replicas = new StringBuilder("  index-replicas:\n");
-    var replicaPorts = new ArrayList<Integer>();
-    for (int replica = 1; replica <= shape.replicas(); replica++) {
-      replicaPorts.add(ports.next());
-      replicas.append(
-          "    - {name: %s%d, address: \"%s:%d\", az: %s}\n"
-              .formatted(
-                  INDEX_REPLICA,
-                  replica,
-                  host.apply(INDEX_REPLICA + replica),
-                  replicaPorts.getLast(),
-                  az(replica, shape)));
+    var addresses = new ArrayList<InetSocketAddress>();
+    for (var one : planned) {
+      addresses.add(freeAddress(networks.map(all -> all.address(one.name)).orElse(LOOPBACK)));
     }
-    var index = shape.replicas() == 0 ? "" : replicas.toString();
-    var nodes = new StringBuilder();
-    for (int node = 1; node <= shape.nodes(); node++) {
-      var name = NODE + node;
-      int port = ports.next();
-      nodes.append(
-          "    - {name: %s, address: \"%s:%d\"}\n".formatted(name, host.apply(name), port));
-      writeNode(
-          root,
-          authority,
-          name,
-          host.apply(name),
-          az(node, shape),
-          shape.disks(),
-          port,
-          ports.next());
-    }
-    for (int replica = 1; replica <= shape.replicas(); replica++) {
-      var name = INDEX_REPLICA + replica;
+    for (int at = 0; at < planned.size(); at++) {
+      // Only the founder must know all, and asking fewer peers saves handshakes.
+      var peers = at == 0 ? addresses : addresses.subList(0, 1);
       write(
-          root,
-          authority,
-          name,
-          host.apply(name),
-          ports.next(),
-          EnumSet.of(ProcessRole.INDEX),
-          smallCache(root, 32),
-          "  az: %s\n  credentials: \"%s\"\n  nodes:\n%s%s"
-              .formatted(az(replica, shape), root.resolve(CREDENTIALS), nodes, index));
-    }
-    for (int gateway = 1; gateway <= shape.gateways(); gateway++) {
-      var name = GATEWAY + gateway;
-      write(
-          root,
-          authority,
-          name,
-          host.apply(name),
-          ports.next(),
-          shape.replicas() == 0
-              ? EnumSet.of(ProcessRole.GATEWAY, ProcessRole.INDEX)
-              : EnumSet.of(ProcessRole.GATEWAY),
-          "listen: \"%s:%d\"".formatted(host.apply(name), ports.next()),
-          "  credentials: \"%s\"\n  nodes:\n%s%s"
-              .formatted(root.resolve(CREDENTIALS), nodes, index));
+          root, planned.get(at), addresses.get(at), peers.stream().map(HostPort::format).toList());
     }
     Files.createFile(root.resolve(COMPLETE_MARKER));
-  }
-
-  /** Returns the setting for a small cache, because many test processes share one machine. */
-  private static String smallCache(Path root, int mebibytes) {
-    return Files.exists(root.resolve(JAVA_OPTIONS))
-        ? ""
-        : "metadata-cache-bytes: %d MiB".formatted(mebibytes);
   }
 
   /**
@@ -351,48 +309,29 @@ public final class LocalCluster {
         folder.resolve(JAVA_OPTIONS), List.of(NO_OPTIMIZING_COMPILER), StandardOpenOption.APPEND);
   }
 
-  private static void writeNode(
-      Path root,
-      ClusterAuthority authority,
-      String name,
-      String host,
-      String az,
-      int diskCount,
-      int port,
-      int admin)
-      throws IOException {
-    write(
-        root,
-        authority,
-        name,
-        host,
-        admin,
-        EnumSet.of(ProcessRole.STORAGE),
-        smallCache(root, 16),
-        "  az: %s\n  disk-count: %d\n  listen: \"%s:%d\"\n".formatted(az, diskCount, host, port));
-  }
-
-  /** Creates and starts one more storage node, and adds it to the running cluster. */
-  static Member addNode(Path folder, String az, int diskCount)
+  /** Creates and starts one more process, which joins the running cluster. */
+  static Member addNode(Path folder, String az, String roles, int diskCount)
       throws IOException, InterruptedException {
     var before = open(folder);
     var root = folder.toAbsolutePath().normalize();
+    var prefix =
+        switch (roles) {
+          case "storage" -> NODE;
+          case "index" -> INDEX_REPLICA;
+          case "gateway" -> GATEWAY;
+          default -> MACHINE;
+        };
     int number = 1;
-    while (Files.exists(root.resolve(NODE + number))) {
+    while (Files.exists(root.resolve(prefix + number))) {
       number++;
     }
-    var name = NODE + number;
+    var name = prefix + number;
     var host = before.networks.isPresent() ? before.networks.get().add(root, name) : LOOPBACK;
-    var ports = FreePorts.find(2);
-    writeNode(
-        root,
-        ClusterAuthority.open(root.resolve("ca")),
-        name,
-        host,
-        az,
-        diskCount,
-        ports.getFirst(),
-        ports.getLast());
+    var peers =
+        before.gateways().stream()
+            .map(one -> one.variables.get(JoinOptions.ADDRESS_VARIABLE))
+            .toList();
+    write(root, new Planned(name, az, roles, diskCount), freeAddress(host), peers);
     var cluster = open(folder);
     var added =
         cluster.members.stream()
@@ -400,62 +339,58 @@ public final class LocalCluster {
             .findFirst()
             .orElseThrow();
     cluster.start(List.of(added));
-    var gateway = before.gateways().getFirst();
-    var client =
-        new AdminClient(
-            adminAddress(gateway),
-            Optional.empty(),
-            () -> LocalServer.key(gateway.config().data()));
-    NodeCommand.add(client, name, host + ":" + ports.getFirst());
+    awaitJoined(added);
     return added;
   }
 
-  /** Assigns AZs in turn. */
-  private static String az(int number, Shape shape) {
-    return "az-" + ((number - 1) % shape.azs() + 1);
+  private static InetSocketAddress freeAddress(String host) throws IOException {
+    return InetSocketAddress.createUnresolved(host, FreePorts.findConsecutive(Machine.PORT_COUNT));
   }
 
-  /**
-   * Creates the certificate and the configuration of one process, which has these settings, also in
-   * its section {@code cluster}.
-   */
+  /** Writes the variables and the configuration of one process. */
   private static void write(
-      Path root,
-      ClusterAuthority authority,
-      String name,
-      String host,
-      int admin,
-      Set<ProcessRole> roles,
-      String settings,
-      String clusterSettings)
+      Path root, Planned process, InetSocketAddress address, List<String> peers)
       throws IOException {
-    var folder = root.resolve(name);
-    var issued =
-        authority.issue(
-            folder, name, roles, List.of("localhost", host), CERTIFICATE_VALIDITY, Instant.now());
+    var folder = Files.createDirectories(root.resolve(process.name));
+    Files.write(
+        folder.resolve(VARIABLES),
+        List.of(
+            JoinOptions.NAME_VARIABLE + "=" + process.name,
+            JoinOptions.AZ_VARIABLE + "=" + process.az,
+            JoinOptions.ROLES_VARIABLE + "=" + process.roles,
+            JoinOptions.ADDRESS_VARIABLE + "=" + HostPort.format(address),
+            JoinOptions.PEERS_VARIABLE + "=" + String.join(",", peers),
+            JoinOptions.SECRET_VARIABLE + "_FILE=" + root.resolve(SECRET)));
+    var ports = FreePorts.find(2);
+    var host = address.getHostString();
+    // Many test processes share one machine.
+    var cache = Files.exists(root.resolve(JAVA_OPTIONS)) ? "" : "metadata-cache-bytes: 32 MiB\n";
     Files.writeString(
         folder.resolve(CONFIG),
         """
         data: "%s"
+        listen: "%s:%d"
         admin: "%s:%d"
-        %s
-        cluster:
-          node: %s
-        %s  tls:
-            authority: "%s"
-            certificate: "%s"
-            key: "%s"
+        %scluster:
+          disk-count: %d
         """
             .formatted(
                 folder.resolve("data"),
                 host,
-                admin,
-                settings,
-                name,
-                clusterSettings,
-                authority.certificateFile(),
-                issued.certificate(),
-                issued.key()));
+                ports.getFirst(),
+                host,
+                ports.getLast(),
+                cache,
+                process.diskCount));
+  }
+
+  private static Map<String, String> variables(Path folder) throws IOException {
+    var file = folder.resolve(VARIABLES);
+    return Files.notExists(file)
+        ? Map.of()
+        : Files.readAllLines(file).stream()
+            .map(line -> line.split("=", 2))
+            .collect(Collectors.toMap(parts -> parts[0], parts -> parts[1]));
   }
 
   public List<Member> members() {
@@ -473,36 +408,46 @@ public final class LocalCluster {
   }
 
   List<Member> nodesIn(String az) {
-    return members.stream()
-        .filter(member -> !member.isGateway() && member.config().cluster().az().equals(az))
-        .toList();
+    return members.stream().filter(member -> member.az().equals(az)).toList();
   }
 
   private List<Member> gateways() {
     return members.stream().filter(Member::isGateway).toList();
   }
 
-  /**
-   * Starts all processes. The first gateway starts alone if it must create the credentials that the
-   * others read.
-   */
+  /** Starts all processes, and returns when they are ready and all replicas vote. */
   public void startAll() throws IOException, InterruptedException {
-    var first = gateways().getFirst();
-    var credentials = first.config().cluster().credentials();
-    if (credentials.isPresent()) {
-      var _ =
-          RootKey.of(
-                  System.getenv(),
-                  credentials.get().resolveSibling(RootKey.FILE),
-                  first.config().keyService())
-              .obtain(() -> {});
+    start(members);
+    if (members.size() > 1) {
+      awaitJoined(gateways().getFirst());
     }
-    if (credentials.filter(Files::exists).isPresent()) {
-      start(members);
-    } else {
-      start(members.stream().filter(each -> !each.isGateway() || each.equals(first)).toList());
-      start(gateways());
+  }
+
+  /**
+   * Waits until the cluster map has the disks of a process, and all replicas that it knows vote.
+   */
+  private static void awaitJoined(Member member) throws IOException, InterruptedException {
+    var deadline = Deadline.after(START_TIMEOUT);
+    var data = member.config.data();
+    while (!Membership.read(data).orElseThrow().newDisks().isEmpty()) {
+      pause(deadline, member.name + ": its disks were not added in time");
     }
+    if (Membership.read(data).orElseThrow().self().holdsKeys()) {
+      try (var identity = ClusterIdentity.read(data);
+          var replicas = identity.replicas().members()) {
+        while (replicas.list(START_TIMEOUT).size() < identity.machines().voterCount()) {
+          pause(deadline, "some index replicas have not joined in time; see their logs");
+        }
+      }
+    }
+  }
+
+  private static void pause(Deadline deadline, String failure)
+      throws IOException, InterruptedException {
+    if (deadline.left().isZero()) {
+      throw new IOException(failure);
+    }
+    Thread.sleep(POLL_INTERVAL);
   }
 
   /** Starts the processes that are not running, and returns when all are ready. */
@@ -526,6 +471,7 @@ public final class LocalCluster {
         launcher.isPresent()
             ? launcher(launcher.get(), Path.of(classPath), arguments(member))
             : new ProcessBuilder(command(member));
+    builder.environment().putAll(member.variables());
     networks.ifPresent(all -> builder.command().addAll(0, all.commandPrefix(member.name())));
     var process =
         builder
@@ -569,12 +515,7 @@ public final class LocalCluster {
   }
 
   private static List<String> arguments(Member member) {
-    return List.of(
-        "server",
-        "--config",
-        member.folder().resolve(CONFIG).toString(),
-        "--roles",
-        member.roles());
+    return List.of("server", "--config", member.folder().resolve(CONFIG).toString());
   }
 
   /**
@@ -684,7 +625,7 @@ public final class LocalCluster {
           String.format(
               "%-12s %-8s %-14s %s%n",
               member.name(),
-              member.isGateway() ? "" : member.config().cluster().az(),
+              member.az(),
               member.roles(),
               member.process().map(process -> "running, pid " + process.pid()).orElse("stopped")));
     }

@@ -1,5 +1,6 @@
 package ninebark.deploy.admin.diagnose;
 
+import java.net.URL;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -49,19 +50,7 @@ final class ShownSettings {
           "classes.*.scheme.generator",
           "classes.*.deviceClass",
           "classes.*.compression",
-          "cluster.id",
-          "cluster.node",
-          "cluster.az",
-          "cluster.listen",
-          "cluster.credentials",
-          "cluster.nodes.name",
-          "cluster.nodes.address",
-          "cluster.indexReplicas.name",
-          "cluster.indexReplicas.address",
-          "cluster.indexReplicas.az",
-          "cluster.tls.authority",
-          "cluster.tls.certificate",
-          "cluster.tls.key");
+          "cluster.credentials");
 
   /** Settings with a URL, whose user, path and query may be secret. */
   private static final Pattern URLS =

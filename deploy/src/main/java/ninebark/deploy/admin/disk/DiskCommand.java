@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
       "",
       "  list          show all disks and the data that moves between them",
       "  add           create one more folder beside the others; to use another drive, add its",
-      "                folder to 'disks' in the configuration; in a cluster, use 'ninebark node add'",
+      "                folder to 'disks' in the configuration, and restart its machine",
       "  replace DISK  replace the drive of a disk: releases the disk, waits for an empty file",
       "                system in its place, and restores the data",
       "  drain DISK    move all data to other disks; shows the amount and the time it takes, and",

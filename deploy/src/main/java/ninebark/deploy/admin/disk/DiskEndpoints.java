@@ -55,21 +55,21 @@ public record DiskEndpoints(
     AfterRemoval afterRemoval,
     InstantSource clock,
     Path data) {
-  static final String LIST = "/disks";
+  public static final String LIST = "/disks";
   static final String FORECAST = "/disks/forecast";
   static final String ADD = "/disks/add";
   static final String DRAIN = "/disks/drain";
-  static final String CANCEL = "/disks/cancel";
-  static final String REMOVE = "/disks/remove";
-  static final String FAIL = "/disks/fail";
+  public static final String CANCEL = "/disks/cancel";
+  public static final String REMOVE = "/disks/remove";
+  public static final String FAIL = "/disks/fail";
   static final String REPLACE = "/disks/replace";
   static final String KEEP = "/disks/keep";
   static final String START_REBALANCING = "/rebalance/start";
   static final String STOP_REBALANCING = "/rebalance/stop";
   static final String DISK = "disk";
-  static final String NODE = "node";
+  public static final String NODE = "node";
   static final String WHERE = "where";
-  static final String ADDRESS = "address";
+
   static final String FORCE = "force";
 
   /** Speed of a drain beside client traffic, while none was measured. */
@@ -152,15 +152,13 @@ public record DiskEndpoints(
   }
 
   private Response add(Request request) throws IOException {
-    JoiningDisks.Found found;
+    List<DiskLocation> found;
     try {
-      found =
-          joining.find(
-              map.refresh(), request.parameter(WHERE).orElse(""), request.parameter(ADDRESS));
+      found = joining.find(map.refresh(), request.parameter(WHERE).orElse(""));
     } catch (IOException none) {
       return Response.error(409, Failures.describe(none));
     }
-    return change(now -> Relocation.add(now, found.disks(), found.addresses()));
+    return change(now -> Relocation.add(now, found));
   }
 
   private Response change(Function<ClusterMap, Relocation.Result> plan) throws IOException {

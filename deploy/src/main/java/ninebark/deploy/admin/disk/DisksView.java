@@ -18,7 +18,7 @@ import ninebark.storagenode.units.Amounts;
  * @param hasLocalDisks true if all disks are in the server that responds. Their nodes and AZs are
  *     then only names
  */
-record DisksView(
+public record DisksView(
     long epoch,
     boolean hasLocalDisks,
     boolean rebalancing,
@@ -76,7 +76,7 @@ record DisksView(
     return hasLocalDisks && !disk.drive.folder().isEmpty() ? disk.drive.folder() : disk.shortId();
   }
 
-  String text() {
+  public String text() {
     var table =
         hasLocalDisks
             ? new Table("disk", "state", "data", "size", "folder and device")

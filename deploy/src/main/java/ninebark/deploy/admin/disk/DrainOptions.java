@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** The options of drains. A drain prints its forecast, and starts only with {@code --yes}. */
-final class DrainOptions {
+public final class DrainOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
@@ -33,7 +33,7 @@ final class DrainOptions {
     return yes;
   }
 
-  int drain(AdminOptions server, Map<String, String> selected)
+  public int drain(AdminOptions server, Map<String, String> selected)
       throws IOException, InterruptedException {
     var response = server.send(to -> to.query(DiskEndpoints.FORECAST, selected));
     var forecast = AdminJson.read(response, DrainForecast.class);

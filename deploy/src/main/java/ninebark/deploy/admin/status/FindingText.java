@@ -36,7 +36,7 @@ enum FindingText {
   INDEX_REPLICA_OFFLINE(
       Level.WARNING,
       "index replica {index-2} has not responded for {5 min}{; if one more fails, the store stops}",
-      "start it; to replace it, see 'ninebark index move --help'"),
+      "start it; to replace it, run 'ninebark node invite --replace NAME'"),
   PARTITION_REPLICA_OFFLINE(
       Level.WARNING,
       "partition {1} of the index lacks its replica on {index-2}",
@@ -163,10 +163,6 @@ enum FindingText {
       "repair is suspended for some minutes: many disks went offline at once, so the network is"
           + " the likely cause and they may return soon",
       "check their mounts and cables; if they have failed, run 'ninebark disk fail' for each"),
-  NODE_OFFLINE(
-      Level.WARNING,
-      "node {node-1} with {4 disks} is offline: {connection refused}",
-      "start it; if it will not return: 'ninebark node fail {node-1}'"),
   AZ_OFFLINE(
       Level.WARNING,
       "AZ {az-2} with {3 nodes} is offline: {connection refused}",
@@ -182,7 +178,7 @@ enum FindingText {
   AZ_LOST(
       Level.WARNING,
       "AZ {az-2} has failed; {the other AZs have taken over its data}",
-      "add nodes in its place with 'ninebark node add'; remove the failed nodes only after that"),
+      "add nodes in its place with 'ninebark node invite'; remove the failed nodes only after that"),
   NO_ROOM_FOR_NODE(
       Level.WARNING,
       "the cluster is almost too full to repair a failed node: {node-1} holds {160 TiB}, and the"
@@ -192,11 +188,14 @@ enum FindingText {
       Level.OK,
       "if {node-1} is lost, the other AZs may lack room for its {116 TiB}: they have {58 TiB} free",
       "be prepared to replace that machine quickly, or add disks"),
-  NODE_NOT_JOINED(
+  INDEX_IN_FEW_AZS(
       Level.WARNING,
-      "node {node-9} of the configuration is offline and has not joined yet",
-      "start it: its disks join automatically"),
-
+      "the replicas of the index are in only {2 AZs}: the store stops while one of them is down, and recent small objects are lost if it is destroyed",
+      "add replicas until they are in three AZs: 'ninebark node invite --roles index'"),
+  GATEWAYS_IN_ONE_AZ(
+      Level.OK,
+      "the data and the index survive the failure of any one machine, but all gateways are in {az-1}",
+      "to keep serving without that AZ, add a gateway elsewhere: 'ninebark node invite --roles gateway'"),
   ANY_MACHINE_MAY_FAIL(
       Level.OK,
       "any one machine may fail: reads and writes continue",
@@ -229,7 +228,7 @@ enum FindingText {
   MACHINE_OFFLINE(
       Level.WARNING,
       "machine {nas-2} is offline: {connection refused}",
-      "start it; if it will not return, replace it: 'ninebark node invite --replace {nas-2}'"),
+      "start it; if it will not return, replace it: 'ninebark node invite --replace {nas-2}', or rebuild its data on the others: 'ninebark node fail {nas-2}'"),
   MACHINE_NOT_JOINED(
       Level.WARNING,
       "machine {nas-4} was admitted, but has not started yet",

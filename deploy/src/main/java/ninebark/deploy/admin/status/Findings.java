@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -87,10 +88,7 @@ final class Findings {
     all.found.addAll(snapshot.dataFolders().gaps());
     snapshot.dataFolders().explanation(kinds.values()).ifPresent(all.found::add);
     if (!snapshot.hasLocalDisks()) {
-      if (snapshot.member().isEmpty()) {
-        // Equal machines have a finding of their own, which also covers the index.
-        all.azFailures();
-      }
+      all.azFailures();
       all.nodes.lackOfRoom().ifPresent(all.found::add);
     }
     all.repair();
@@ -198,8 +196,7 @@ final class Findings {
           }
         }
         for (var one : reported.all()) {
-          boolean isMachineReported =
-              snapshot.member().isPresent() && snapshot.nodesOffline().containsKey(one.name());
+          boolean isMachineReported = snapshot.nodesOffline().containsKey(one.name());
           if (!one.isOnline() && !isMachineReported) {
             report(
                 FindingText.INDEX_REPLICA_OFFLINE,
@@ -559,6 +556,14 @@ final class Findings {
 
   /** Reports AZs that a storage class must survive by its configuration, and does not now. */
   private void azFailures() {
+    var fatal = neededAzs(snapshot, kinds);
+    if (!fatal.isEmpty()) {
+      report(FindingText.AZ_NEEDED, String.join(" or ", fatal), remedyForNeededAz());
+    }
+  }
+
+  /** Returns the AZs whose loss would make objects unreadable that should survive an AZ. */
+  static Set<String> neededAzs(StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
     var fatal = new TreeSet<String>();
     for (var one : snapshot.classes()) {
       if (one.survivedAzCount() > 0 && one.refusal().isEmpty()) {
@@ -568,9 +573,7 @@ final class Findings {
             .forEach(failure -> fatal.add(failure.az()));
       }
     }
-    if (!fatal.isEmpty()) {
-      report(FindingText.AZ_NEEDED, String.join(" or ", fatal), remedyForNeededAz());
-    }
+    return fatal;
   }
 
   private String remedyForNeededAz() {

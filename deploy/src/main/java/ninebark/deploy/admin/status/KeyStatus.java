@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param deletions descriptions of the KMS keys that will be destroyed
  * @param isBackupDue true if the store holds data, and its owner has had time to copy the key
  * @param versionCount the versions of the root key that this process has
- * @param shares the reports by machine; none in a cluster with separate roles
+ * @param shares the reports by machine, of those with disks and keys
  */
 public record KeyStatus(
     boolean hasBackup,

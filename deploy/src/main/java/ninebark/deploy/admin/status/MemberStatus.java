@@ -9,23 +9,37 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.units.Amounts;
 
 /**
- * The state that only a cluster of equal machines has.
+ * The state that only a cluster has.
  *
  * @param earlierKinds codes that no storage class uses any more, but that may still hold objects
  * @param earlierBytes the data in them, as last measured
  * @param removed the names of former members
+ * @param indexAzs the AZs of the members with the role index
+ * @param gatewayAzs the AZs of the members with a gateway
  */
-public record MemberStatus(List<StripeKind> earlierKinds, long earlierBytes, Set<String> removed) {
+public record MemberStatus(
+    List<StripeKind> earlierKinds,
+    long earlierBytes,
+    Set<String> removed,
+    Set<String> indexAzs,
+    Set<String> gatewayAzs) {
   /** With fewer AZs, the index loses its majority when one of them fails. */
   private static final int NEEDED_AZS = 3;
 
   public MemberStatus {
     earlierKinds = List.copyOf(earlierKinds);
     removed = Set.copyOf(removed);
+    indexAzs = Set.copyOf(indexAzs);
+    gatewayAzs = Set.copyOf(gatewayAzs);
   }
 
-  /** Returns the findings that say if a machine may fail, or what is missing for that. */
-  List<Finding> findings(StatusSnapshot snapshot, List<StatusEvaluation.Az> azs) {
+  /**
+   * Returns the findings that say if a machine may fail, or what is missing for that.
+   *
+   * @param isLossReported true if another finding says that objects would become unreadable
+   */
+  List<Finding> findings(
+      StatusSnapshot snapshot, List<StatusEvaluation.Az> azs, boolean isLossReported) {
     var found = new ArrayList<Finding>();
     long azCount =
         snapshot.map().disks().stream()
@@ -34,14 +48,18 @@ public record MemberStatus(List<StripeKind> earlierKinds, long earlierBytes, Set
             .distinct()
             .count();
     boolean mayFail = azs.stream().allMatch(StatusEvaluation.Az::hasNoEffect);
-    if (azCount < NEEDED_AZS) {
-      found.add((azCount == 2 ? FindingText.TWO_AZS : FindingText.ONE_AZ).with());
+    if (indexAzs.size() < NEEDED_AZS && azCount > indexAzs.size()) {
+      found.add(FindingText.INDEX_IN_FEW_AZS.with(Amounts.count(indexAzs.size(), "AZ")));
+    } else if (indexAzs.size() < NEEDED_AZS) {
+      found.add((indexAzs.size() == 2 ? FindingText.TWO_AZS : FindingText.ONE_AZ).with());
+    } else if (mayFail && gatewayAzs.size() == 1) {
+      found.add(FindingText.GATEWAYS_IN_ONE_AZ.with(gatewayAzs.iterator().next()));
     } else if (mayFail) {
       // A gap has a warning of its own.
       if (snapshot.dataFolders().gaps().isEmpty()) {
         found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
       }
-    } else {
+    } else if (!isLossReported) {
       var needed = azs.stream().filter(az -> !az.hasNoEffect()).map(StatusEvaluation.Az::az);
       found.add(FindingText.MACHINES_NEEDED.with(String.join(" or ", needed.toList())));
     }

@@ -44,8 +44,8 @@ record NodeFindings(StatusSnapshot snapshot) {
             (az, disks) -> {
               var down = by(DiskLocation::node, disks.stream().filter(this::isDown).toList());
               boolean isWholeAz = disks.stream().allMatch(this::isDown);
-              if (snapshot.member().isPresent()) {
-                down.keySet().forEach(node -> found.add(machine(node)));
+              if (down.keySet().stream().anyMatch(this::isRemoved)) {
+                down.forEach((node, ofNode) -> found.add(node(node, ofNode)));
               } else if (isWholeAz
                   && hasFailed(disks)
                   && FailedDisks.isNeeded(snapshot.map(), az)) {
@@ -59,19 +59,9 @@ record NodeFindings(StatusSnapshot snapshot) {
     var unused = new TreeSet<>(snapshot.nodesOffline().keySet());
     snapshot.map().disks().forEach(place -> unused.remove(place.node()));
     for (var node : unused) {
-      found.add(
-          snapshot.member().isPresent()
-              ? FindingText.MACHINE_NOT_JOINED.with(node, node)
-              : FindingText.NODE_NOT_JOINED.with(node));
+      found.add(FindingText.MACHINE_NOT_JOINED.with(node, node));
     }
     return found;
-  }
-
-  /** Returns the finding about an offline machine of a cluster of equal machines. */
-  private Finding machine(String name) {
-    return snapshot.member().orElseThrow().removed().contains(name)
-        ? FindingText.MACHINE_REMOVED.with(name)
-        : FindingText.MACHINE_OFFLINE.with(name, snapshot.nodesOffline().get(name), name);
   }
 
   private Finding lostAz(String az, List<DiskLocation> disks) {
@@ -93,10 +83,16 @@ record NodeFindings(StatusSnapshot snapshot) {
         left.size() > SHOWN_NODES ? "its nodes" : String.join(", ", left));
   }
 
+  private boolean isRemoved(String node) {
+    return snapshot.member().filter(member -> member.removed().contains(node)).isPresent();
+  }
+
   private Finding node(String node, List<DiskLocation> disks) {
+    if (isRemoved(node)) {
+      return FindingText.MACHINE_REMOVED.with(node);
+    }
     if (!hasFailed(disks)) {
-      return FindingText.NODE_OFFLINE.with(
-          node, Amounts.count(disks.size(), "disk"), snapshot.nodesOffline().get(node), node);
+      return FindingText.MACHINE_OFFLINE.with(node, snapshot.nodesOffline().get(node), node, node);
     }
     long groups = groupCount(disks);
     return groups == 0

@@ -23,7 +23,6 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.ReplicaConfig;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
@@ -44,6 +43,7 @@ import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.scrub.ScrubScheduler;
@@ -84,7 +84,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
    *
    * @param nodes no storage nodes if the disks are in this process
    * @param replicas empty if the only index replica is in this process
-   * @param member returns the state of a cluster of equal machines; empty for other stores
+   * @param member returns the state of a cluster; empty for a single server
    * @param mirrors the protection of the only replica by mirrors
    * @param failedFolder the configured data folder if the server had to use another folder
    * @param erasesEarly returns true while deleted data is freed before its grace period ends
@@ -108,7 +108,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<StorageNodes.NodeState>> nodes,
       Supplier<List<ConfiguredClass>> classes,
       Optional<ReplicaSource> replicas,
-      Supplier<List<ReplicaConfig>> configuredReplicas,
+      Supplier<List<IndexPeer>> configuredReplicas,
       Supplier<Optional<MemberStatus>> member,
       Supplier<IndexMirrors.State> mirrors,
       Optional<Path> failedFolder,
@@ -290,9 +290,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private String az(String replica) {
     return sources.configuredReplicas().get().stream()
-        .filter(one -> one.name().equals(replica))
+        .filter(one -> one.id().equals(replica))
         .findFirst()
-        .map(ReplicaConfig::az)
+        .map(IndexPeer::az)
         .orElse("?");
   }
 

@@ -41,7 +41,10 @@ record StatusEvaluation(
       StatusSnapshot snapshot, Map<StripeKind, GroupTolerance> kinds) {
     var azs = azs(snapshot, kinds);
     var findings = new ArrayList<>(Findings.of(snapshot, kinds));
-    snapshot.member().ifPresent(member -> findings.addAll(member.findings(snapshot, azs)));
+    boolean isLossReported = !Findings.neededAzs(snapshot, kinds).isEmpty();
+    snapshot
+        .member()
+        .ifPresent(member -> findings.addAll(member.findings(snapshot, azs, isLossReported)));
     findings.sort(Comparator.comparing(Finding::level).reversed());
     return new StatusEvaluation(snapshot, List.copyOf(findings), kinds, azs);
   }

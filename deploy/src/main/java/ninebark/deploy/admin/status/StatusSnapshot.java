@@ -40,7 +40,7 @@ import ninebark.storagenode.file.DeviceClass;
  * @param restorations replaced or emptied disks that still miss shards
  * @param hasLocalDisks true if all disks are in this process. Their nodes are then only names
  * @param nodesOffline offline storage nodes, each with the reason
- * @param member present in a cluster of equal machines
+ * @param member present in a cluster
  * @param isBackgroundLeader true if this process scrubs, repairs and rebalances. Only its {@code
  *     work} is complete
  */

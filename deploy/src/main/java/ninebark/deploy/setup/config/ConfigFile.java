@@ -64,11 +64,12 @@ public final class ConfigFile {
       return defaults;
     }
     var reader = new ConfigReader();
+    var process = ConfiguredProcess.extract(tree);
     var config = reader.read(tree, defaults, "");
     if (!reader.problems().isEmpty()) {
       throw new ConfigException(source, reader.problems());
     }
-    return config;
+    return config.withCluster(config.cluster().with(process));
   }
 
   /**

@@ -48,7 +48,7 @@ import ninebark.storagenode.units.Amounts;
  * @param logFormat of the log on standard error
  * @param traces export of traces
  * @param classes storage classes by name
- * @param cluster settings of one process of a cluster
+ * @param cluster settings of a member of a cluster
  */
 public record NinebarkConfig(
     Path data,
@@ -257,8 +257,7 @@ public record NinebarkConfig(
     return with(durability, other, cluster);
   }
 
-  /** Returns this configuration for a process of another cluster. */
-  public NinebarkConfig withCluster(ClusterConfig other) {
+  NinebarkConfig withCluster(ClusterConfig other) {
     return with(durability, classes, other);
   }
 

@@ -1,6 +1,5 @@
 package ninebark.deploy.setup.plan;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,7 +13,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.config.NodeConfig;
 import ninebark.deploy.setup.config.TopologyConfig;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.s3.backend.StorageClasses;
@@ -63,6 +61,16 @@ public final class ClusterPlan {
   public static ClusterMap first(UUID cluster, List<DiskLocation> disks, NinebarkConfig config)
       throws ConfigException {
     return extend(new ClusterMap(cluster, 0, disks, List.of()), config, false);
+  }
+
+  /** Returns the first map of a cluster whose machines have founded it together. */
+  public static ClusterMap ofFounders(UUID cluster, List<DiskLocation> disks, NinebarkConfig config)
+      throws ConfigException {
+    var classes = new LinkedHashMap<>(config.classes());
+    if (disks.stream().map(DiskLocation::az).distinct().count() == 1) {
+      classes.replaceAll((_, one) -> one.withoutAzDemand());
+    }
+    return extend(new ClusterMap(cluster, 0, disks, List.of()), config.withClasses(classes), true);
   }
 
   /** The first map of a store that has only the class STANDARD, and that class. */
@@ -157,11 +165,22 @@ public final class ClusterPlan {
    * AZ, and while disks have failed, because new groups would be placed on those too.
    */
   public static ClusterMap ofMembers(ClusterMap map, NinebarkConfig config) throws ConfigException {
+    return ofMembers(map, config, true);
+  }
+
+  /**
+   * @param mayKeepSpare false if only the configuration can ask for a spare shard
+   */
+  public static ClusterMap ofMembers(ClusterMap map, NinebarkConfig config, boolean mayKeepSpare)
+      throws ConfigException {
     var names = config.classes().keySet();
     var chosen = map;
     if (map.failed().isEmpty()) {
       boolean keepsSpare =
-          config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(map, config));
+          config
+              .durability()
+              .survivesAzAndDisk()
+              .orElseGet(() -> mayKeepSpare && needsSpare(map, config));
       try {
         chosen = extend(map, names, config, Optional.of(new ChosenCodes(Map.of(), keepsSpare)));
       } catch (ConfigException _) {
@@ -262,18 +281,6 @@ public final class ClusterPlan {
         .filter(location -> !map.draining().contains(location.disk()))
         .filter(location -> deviceClass.isEmpty() || location.deviceClass().equals(deviceClass))
         .toList();
-  }
-
-  /** Checks that each disk of the map can be reached: its node must have an address. */
-  static void checkNodes(ClusterMap map, NinebarkConfig config) throws IOException {
-    var named = config.cluster().nodes().stream().map(NodeConfig::name).toList();
-    for (var location : map.disks()) {
-      if (!named.contains(location.node()) && !map.addresses().containsKey(location.node())) {
-        throw new IOException(
-            "disk %s of the cluster map is on %s, which is missing in cluster.nodes"
-                .formatted(location.disk(), location.node()));
-      }
-    }
   }
 
   /**

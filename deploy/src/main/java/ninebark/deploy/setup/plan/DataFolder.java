@@ -44,7 +44,7 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   /** Name of the folder of the index. */
   public static final String INDEX = "index";
 
-  /** Name of the file that makes the server a member of a cluster of equal machines. */
+  /** Name of the file that makes the server a member of a cluster . */
   public static final String MEMBERSHIP = "membership";
 
   private static final String CREDENTIALS = "credentials";
@@ -258,11 +258,6 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
 
   public Path scrubber() {
     return root.resolve("scrubber");
-  }
-
-  /** Returns the file with the disks of a storage node. */
-  public Path diskLocations() {
-    return root.resolve("node-disks");
   }
 
   /** Returns the folder of the audit log. */

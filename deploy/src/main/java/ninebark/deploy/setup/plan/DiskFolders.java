@@ -139,17 +139,10 @@ public final class DiskFolders {
     }
   }
 
-  /**
-   * Creates the missing links to the disks of a storage node, which are all in its AZ.
-   *
-   * @return true if each of the configured folders is a disk already
-   * @throws ConfigException if a new disk is missing or not empty
-   */
-  public static boolean linkNode(DataFolder data, NinebarkConfig config, LocalDisks.Layout layout)
-      throws IOException, ConfigException {
-    var identities = identities(config);
-    link(data, config, List.of(layout), identities);
-    return identities.size() == config.disks().size();
+  /** Returns true if the data folder or the drives show that this machine belongs to a cluster. */
+  public static boolean hasMembership(NinebarkConfig config) throws IOException {
+    return Files.exists(config.data().resolve(DataFolder.MEMBERSHIP))
+        || MEMBERSHIP.hasShares(identities(config).keySet());
   }
 
   /** Returns the identities of the disks that can be read, by folder. */

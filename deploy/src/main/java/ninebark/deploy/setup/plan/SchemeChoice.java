@@ -219,24 +219,11 @@ public final class SchemeChoice {
   /** Returns true if all disks fail together, so that no scheme helps. */
   private boolean isOneDrive() {
     return disks.stream()
-            .map(disk -> List.of(disk.drive().device(), disk.drive().serial(), machine(disk)))
+            .map(disk -> List.of(disk.drive().device(), disk.drive().serial()))
             .distinct()
             .limit(2)
             .count()
         <= 1;
-  }
-
-  /**
-   * Returns the host of a disk's node. The nodes of a single server or of a local cluster have
-   * none.
-   */
-  private String machine(DiskLocation disk) {
-    return config.cluster().nodes().stream()
-        .filter(node -> node.name().equals(disk.node()))
-        .map(node -> node.address().getHostString())
-        .filter(host -> !host.matches("localhost|127\\..*|\\[?[0:]+:1]?"))
-        .findFirst()
-        .orElse("");
   }
 
   private Scheme firstPossible(List<Scheme> schemes) {

@@ -261,8 +261,7 @@ class StatusEvaluationTest {
     assertThat(now.findings())
         .extracting(Finding::what)
         .anySatisfy(
-            what ->
-                assertThat(what).contains("node node-1 with 1 disk is offline: connection refused"))
+            what -> assertThat(what).contains("machine node-1 is offline: connection refused"))
         .anySatisfy(
             what ->
                 assertThat(what)
@@ -946,7 +945,7 @@ class StatusEvaluationTest {
     assertThat(StatusReport.of(AdminJson.read(json, StatusView.class)))
         .startsWith("CRITICAL: ")
         .contains("-> mount it again; to replace the drive: 'ninebark disk replace 00000000'")
-        .contains("-> start it; if it will not return: 'ninebark node fail node-1'")
+        .contains("-> start it; if it will not return, replace it", "'ninebark node fail node-1'")
         .containsPattern("STANDARD +RS\\(6,2\\) +0 of 2 +work")
         .containsPattern("node-1 +az-2 +OFFLINE +0 of 1")
         .containsPattern("az-3 +fail for some objects in RS\\(6,2\\) +continue")

@@ -170,10 +170,16 @@ class ConfigFileTest {
   }
 
   @Test
-  void a_single_server_refuses_limits_of_partitions() {
-    assertThatThrownBy(
-            () -> ConfigFile.parse("cluster: {partition-limits: {max-bytes: 1 GiB}}", "test"))
-        .hasMessageContaining("partition-limits: found limits, but no index-replicas");
+  void the_former_keys_of_a_cluster_describe_a_process_only_with_a_certificate_or_an_id()
+      throws ConfigException {
+    var printed =
+        "cluster: {node: node-1, az: az-1, nodes: [], index-joins: false, tls: null, id: null}";
+    assertThat(ConfigFile.parse(printed, "test")).isEqualTo(NinebarkConfig.DEFAULT);
+
+    var used =
+        "cluster: {node: g, index-replicas: [{name: g, address: 'host:9200', az: b}], tls: {key: g.key}}";
+    assertThat(ConfigFile.parse(used, "test").cluster().internal())
+        .contains(new ConfiguredProcess("g", "b", Optional.of("host:9200")));
   }
 
   @Test

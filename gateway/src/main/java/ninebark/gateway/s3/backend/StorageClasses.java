@@ -23,7 +23,7 @@ import ninebark.storagenode.StripeKind;
  * All storage classes: those of the configuration, and those that remote tiers add.
  *
  * @param source returns those of the configuration. Their codes change when a machine joins a
- *     cluster of equal machines, and are constant in all other stores
+ *     cluster, and are constant in all other stores
  */
 public record StorageClasses(Supplier<Map<String, StorageClass>> source, RemoteClasses remote) {
   /** The class of objects that are stored without naming one. */

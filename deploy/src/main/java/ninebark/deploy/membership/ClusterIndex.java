@@ -1,0 +1,58 @@
+package ninebark.deploy.membership;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import ninebark.metadata.raft.IndexGroup;
+import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.IndexTransport;
+import ninebark.metadata.raft.PartitionedIndex;
+import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.SelfRepairingIndex;
+
+/**
+ * The index replicas of a cluster, as a client or replica reaches them. The id of the Raft group is
+ * that of the cluster.
+ */
+public record ClusterIndex(IndexGroup group, IndexTransport transport) {
+
+  /** Returns a membership for the only replica of a new group, which others can join. */
+  public ReplicaMembership singleMember(String name) {
+    var self = new IndexGroup(group.id(), List.of(group.peer(name)));
+    return new ReplicaMembership.InitialMember(self, name, transport);
+  }
+
+  /**
+   * Connects a tool to all partitions of the index. Its commands leave the time as it is.
+   *
+   * @param replica the replica in this process, which the caller closes
+   */
+  public PartitionedIndex index(Optional<SelfRepairingIndex> replica, MeterRegistry meters)
+      throws IOException {
+    return index(replica, InstantSource.fixed(Instant.EPOCH), meters);
+  }
+
+  /** Connects to all partitions of the index, and dates commands with this clock. */
+  public PartitionedIndex index(
+      Optional<SelfRepairingIndex> replica, InstantSource clock, MeterRegistry meters)
+      throws IOException {
+    return replica.isPresent()
+        ? PartitionedIndex.beside(replica.get(), group, transport, IndexLimits.DEFAULT, clock)
+        : PartitionedIndex.connect(group, transport, IndexLimits.DEFAULT, clock, meters);
+  }
+
+  /** Connects to the replicas of the root partition. */
+  public IndexMembers members() throws IOException {
+    return members(group.id());
+  }
+
+  /** Connects to the replicas of a partition. */
+  public IndexMembers members(UUID partition) throws IOException {
+    return IndexMembers.connect(group.of(partition), transport);
+  }
+}

@@ -1,0 +1,234 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import ninebark.erasure.Scheme;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.pack.GroupEvacuation;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Index;
+import ninebark.metadata.Ledger;
+import ninebark.metadata.Query;
+import ninebark.metadata.RestoreHold;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StripeId;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.Worker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The placement groups that no storage class uses any more, because machines have joined or left.
+ * Their objects may not survive the loss of a machine. So every gateway counts them for its status,
+ * and the background leader re-encodes them at once and not only after a day.
+ *
+ * <p>The empty groups then leave the cluster map. Otherwise a wide code, such as that of the
+ * sixteen folders on which a server begins, would keep small machines from replacing that server.
+ *
+ * <p>Threads: one of its own re-encodes, and another measures and opens groups; any may read the
+ * result.
+ */
+public final class EarlierCodes implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(EarlierCodes.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  private final Index index;
+  private final CurrentClusterMap current;
+  private final Disks disks;
+  private final StorageClasses classes;
+  private final BooleanSupplier mayWork;
+  private final GroupEvacuation evacuation;
+  private final BackgroundLoop loop;
+
+  /**
+   * The schemes that the map had when this process started, or that it has used since. Any other
+   * belongs to a machine with a newer configuration, and must be left alone.
+   */
+  private final Set<Scheme> knownSchemes = ConcurrentHashMap.newKeySet();
+
+  /** The used groups when this process last opened all groups. See {@link #keepUsedGroupsOpen}. */
+  private Set<GroupId> opened = Set.of();
+
+  private volatile Measured measured = new Measured(Set.of(), 0);
+
+  /**
+   * @param empty the unused groups in which the ledger had no stripe
+   * @param bytes the data in the other unused groups
+   */
+  private record Measured(Set<GroupId> empty, long bytes) {}
+
+  public EarlierCodes(
+      MapChanges changes,
+      Disks disks,
+      StorageClasses classes,
+      GroupEvacuation evacuation,
+      BooleanSupplier isBackgroundLeader) {
+    index = changes.index();
+    current = changes.map();
+    this.disks = disks;
+    this.classes = classes;
+    this.evacuation = evacuation;
+    mayWork = new RestoreHold(index).unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader);
+    current.get().groups().forEach(group -> knownSchemes.add(group.scheme()));
+    loop = new BackgroundLoop("leaving earlier codes", Cost.PER_PASS, INTERVAL, this::run);
+  }
+
+  void start() {
+    loop.start();
+  }
+
+  private List<PlacementGroup> unusedGroups() {
+    // The map is read first, so that groups of codes that are just being chosen are not in it.
+    var map = current.get();
+    var used = usedGroups(map);
+    return map.activeGroups().stream().filter(group -> !used.contains(group.id())).toList();
+  }
+
+  private Set<GroupId> usedGroups(ClusterMap map) {
+    var kinds = new HashSet<StripeKind>();
+    for (var one : classes.configured().values()) {
+      if (one instanceof StorageClasses.StorageClass.Available(var upload, var longTerm, _)) {
+        kinds.addAll(List.of(upload, longTerm));
+      }
+    }
+    var used = new HashSet<GroupId>();
+    for (var kind : kinds) {
+      knownSchemes.add(kind.scheme());
+      map.groups(kind).forEach(group -> used.add(group.id()));
+    }
+    return used;
+  }
+
+  /**
+   * Opens the groups again if this process has become the leader, or the codes have changed. The
+   * removal of some groups may have been interrupted, and their code may now be chosen again.
+   */
+  void keepUsedGroupsOpen(boolean isLeader) throws IOException {
+    var used = isLeader ? usedGroups(current.get()) : Set.<GroupId>of();
+    if (isLeader && !used.equals(opened)) {
+      current.reopenGroups();
+    }
+    opened = used;
+  }
+
+  /** Returns the unused groups that hold objects, or that were not measured yet. */
+  private List<PlacementGroup> withObjects() {
+    var empty = measured.empty;
+    return unusedGroups().stream().filter(group -> !empty.contains(group.id())).toList();
+  }
+
+  /** Returns the earlier codes that may hold objects. */
+  List<StripeKind> kinds() {
+    return withObjects().stream().map(group -> StripeKind.of(group.scheme())).distinct().toList();
+  }
+
+  /** Returns the data in earlier codes, as last measured. */
+  long bytes() {
+    return measured.bytes;
+  }
+
+  /** Returns the unused groups that hold no object. */
+  Set<GroupId> emptyGroups() {
+    var empty = ids(unusedGroups());
+    empty.retainAll(measured.empty);
+    return empty;
+  }
+
+  /** Reads the totals of the ledger. */
+  void measure() throws IOException {
+    var unused = ids(unusedGroups());
+    var empty = new HashSet<GroupId>();
+    long bytes = 0;
+    if (!unused.isEmpty() && Ledger.ifComplete(index).isPresent()) {
+      empty.addAll(unused);
+      for (var total : index.query(new Query.ReadLedgerTotals()).groups()) {
+        if (unused.contains(total.group()) && total.stripeCount() > 0) {
+          empty.remove(total.group());
+          bytes += total.shardBytes() * total.dataShardCount();
+        }
+      }
+    }
+    measured = new Measured(Set.copyOf(empty), bytes);
+  }
+
+  private Duration run() throws IOException {
+    if (unusedGroups().isEmpty() || !mayWork.getAsBoolean()) {
+      return INTERVAL;
+    }
+    measure();
+    var left = ids(withObjects().stream().filter(this::isKnown).toList());
+    if (!left.isEmpty() && evacuation.mayWalk()) {
+      var _ = evacuation.walk(left);
+    }
+    var map = current.refresh();
+    var empty = emptyGroups();
+    var byScheme = map.groups().stream().collect(Collectors.groupingBy(PlacementGroup::scheme));
+    for (var groups : byScheme.values()) {
+      // The group with the highest number stays, because a new group would get its number.
+      // Groups with shards are not closed, so that a running upload can still be committed.
+      if (isKnown(groups.getFirst())
+          && empty.containsAll(ids(groups))
+          && !ids(groups).contains(new GroupId(map.nextGroupNumber() - 1))
+          && !mayHaveShards(map, groups)) {
+        if (current.removeGroups(map, ids(groups), () -> !mayHaveShards(map, groups))) {
+          LOG.info("nothing is stored with {} any more", groups.getFirst().scheme());
+        }
+        break;
+      }
+    }
+    return INTERVAL;
+  }
+
+  private boolean isKnown(PlacementGroup group) {
+    return knownSchemes.contains(group.scheme());
+  }
+
+  /**
+   * Returns false if no disk has a shard of these groups. The ledger alone would overlook deleted
+   * data that a snapshot of the index still needs, and slow uploads that are not committed yet.
+   */
+  private boolean mayHaveShards(ClusterMap map, List<PlacementGroup> groups) throws IOException {
+    for (var group : groups) {
+      var first = Optional.of(new ShardKey(group.id(), new StripeId(0, 0), 0));
+      for (int shard = 0; shard < group.disks().size(); shard++) {
+        for (var id : group.disksOf(shard)) {
+          var disk = disks.disk(id);
+          if (disk.isPresent()
+              ? disk.get().list(first, 1).stream()
+                  .anyMatch(found -> found.key().group().equals(group.id()))
+              : !map.failed().contains(id)) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
+  }
+
+  private static Set<GroupId> ids(List<PlacementGroup> groups) {
+    return groups.stream().map(PlacementGroup::id).collect(Collectors.toCollection(HashSet::new));
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}

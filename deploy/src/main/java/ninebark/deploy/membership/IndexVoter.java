@@ -1,0 +1,143 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.trust.ProcessRole;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The place of this member's replica in the index: it finds out how the replica must start, and
+ * adds it to the voters when the list of members calls for that.
+ *
+ * <p>Threads: one of its own, because adding a replica lasts until it has received the index.
+ */
+public final class IndexVoter implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexVoter.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(3);
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(5);
+  private static final int ATTEMPTS_PER_WARNING = 12;
+
+  private final Member member;
+  private final BackgroundLoop loop;
+
+  /** The list with which this machine's replica needed no change. */
+  private Optional<Machines> settled = Optional.empty();
+
+  public IndexVoter(Member member) {
+    this.member = member;
+    loop = new BackgroundLoop("index voters", Cost.CONSTANT, INTERVAL, this::run);
+  }
+
+  /**
+   * Returns the way in which a member's replica belongs to the index.
+   *
+   * <p>A replica without files cannot help to elect a leader, so it first waits for one. Meanwhile
+   * the machine serves its disks, which {@code ninebark recover index} needs.
+   */
+  public static ReplicaMembership awaitMembership(
+      Member member, DataFolder folder, NinebarkConfig config) throws IOException {
+    if (DiskFolders.hasReturned(folder, config) && member.machines().voterCount() > 2) {
+      // It lacks entries that this machine has acknowledged since, so it must not vote.
+      LOG.warn("{}: is outdated, and is resynced from the other machines", folder.index());
+      Folders.delete(folder.index());
+    }
+    if (!IndexFolder.hasLog(folder.index())) {
+      awaitLeader(member, folder.index());
+    }
+    var replicas = member.identity().replicas();
+    var name = member.self().name();
+    return FirstMember.isMarked(folder.index())
+        ? replicas.singleMember(name)
+        : new ReplicaMembership.JoiningMember(replicas.group(), name, replicas.transport());
+  }
+
+  private static void awaitLeader(Member member, Path index) throws IOException {
+    for (int attempt = 0; !FirstMember.isMarked(index); attempt++) {
+      try (var others = member.identity().replicas().members()) {
+        if (others.list(LEADER_TIMEOUT).stream()
+            .noneMatch(one -> one.isLeader() && one.id().equals(member.self().name()))) {
+          return;
+        }
+        // That leader is the temporary replica of a recovery on this machine.
+        Joining.pause();
+      } catch (InterruptedIOException stopping) {
+        throw stopping;
+      } catch (IOException offline) {
+        if (attempt % ATTEMPTS_PER_WARNING == 1) {
+          LOG.warn(
+              "this machine has no index, and waits until most of the others run: {}",
+              Failures.describe(offline));
+        }
+      }
+    }
+  }
+
+  /** Makes a replica reconnect to each of its peers that moves. */
+  public static void followMoves(Member member, SelfRepairingIndex replica) {
+    var versions = new HashMap<String, Long>();
+    member
+        .file()
+        .onList(
+            list -> {
+              for (var peer : list.members(ProcessRole.INDEX)) {
+                if (peer.version() > versions.getOrDefault(peer.key(), 0L)) {
+                  versions.put(peer.key(), peer.version());
+                  Thread.startVirtualThread(() -> replica.reconnect(peer.name()));
+                }
+              }
+            });
+  }
+
+  public void start() {
+    loop.start();
+  }
+
+  private Duration run() throws IOException {
+    var own = member.file().get();
+    if (!settled.equals(Optional.of(own.machines()))) {
+      try (var replicas = member.identity().replicas().members()) {
+        if (own.machines().shouldVote(own.self(), voters(replicas))) {
+          LOG.info("the index replica of this machine receives the index");
+          replicas.add(own.self().replica());
+          LOG.info("the index replica of this machine is complete, and votes");
+        }
+      }
+      settled = Optional.of(own.machines());
+    }
+    return INTERVAL;
+  }
+
+  static Set<String> voters(IndexMembers replicas) throws IOException {
+    return replicas.list().stream().map(IndexMembers.Member::id).collect(Collectors.toSet());
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return List.of(loop);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}

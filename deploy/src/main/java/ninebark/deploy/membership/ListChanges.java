@@ -1,0 +1,106 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import ninebark.metadata.SplitLimits;
+import ninebark.metadata.partition.PartitionList;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.placement.Verification;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Adds machines to the list of members and removes them, in a running gateway. Threads: safe. */
+public record ListChanges(Member member, MapChanges changes, Disks disks, EarlierCodes earlierCodes)
+    implements Admission.Cluster {
+  private static final Logger LOG = LoggerFactory.getLogger(ListChanges.class);
+
+  @Override
+  public Machines machines() throws IOException {
+    return member.file().mergeWith(changes.index());
+  }
+
+  @Override
+  public void add(Machine machine) throws IOException {
+    member.file().learn(Machines.update(changes.index(), stored -> stored.withNew(machine)));
+  }
+
+  @Override
+  public Set<DiskId> addDisks(Machine machine, List<DiskLocation> joining) throws IOException {
+    return changes.updateDisks(machine, joining);
+  }
+
+  @Override
+  public Optional<String> removeReplaced(Machine machine) throws IOException {
+    if (machine.isRemoved()) {
+      return Optional.empty();
+    }
+    if (OwnEntry.responds(machine, member.file().get().keys())) {
+      return Optional.of(
+          "%1$s, which this machine replaces, still runs. Stop it, or join without --replace and run 'ninebark node drain %1$s'"
+              .formatted(machine.name()));
+    }
+    var map = changes.map().refresh();
+    var empty = earlierCodes.emptyGroups();
+    Predicate<DiskId> isAbsent = id -> disks.disk(id).filter(map::isIntact).isEmpty();
+    if (changes.disksOf(machine).stream()
+        .flatMap(disk -> map.groupsUsing(disk).stream())
+        .filter(group -> !empty.contains(group.id()))
+        .anyMatch(group -> Verification.remainingRedundancy(group, isAbsent) < 0)) {
+      return Optional.of(
+          ("some objects may be readable only with %s, which this machine replaces. Bring it or the"
+                  + " other offline machines back; if it is lost for good, run 'ninebark disk fail"
+                  + " --force' for its disks, and then 'ninebark node remove'")
+              .formatted(machine.name()));
+    }
+    return removeMember(machine);
+  }
+
+  boolean isMachine(String name) {
+    return member.machines().all().stream().anyMatch(one -> one.name().equals(name));
+  }
+
+  /** Removes a machine whose disks are drained or have failed, unless it is removed already. */
+  Optional<String> remove(String name) throws IOException {
+    var machine = machines().member(name);
+    if (machine.isEmpty()) {
+      return Optional.empty();
+    }
+    if (name.equals(member.self().name())) {
+      return Optional.of("a machine cannot remove itself; run this command on another machine");
+    }
+    var map = changes.map().refresh();
+    if (changes.disksOf(machine.get()).stream()
+        .anyMatch(disk -> !map.failed().contains(disk) && !map.groupsUsing(disk).isEmpty())) {
+      return Optional.of(
+          "%1$s still holds data. Run 'ninebark node drain %1$s', or if it is lost for good, 'ninebark node fail %1$s'"
+              .formatted(name));
+    }
+    return removeMember(machine.get());
+  }
+
+  /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
+  private Optional<String> removeMember(Machine machine) throws IOException {
+    for (var row : PartitionList.read(changes.index(), SplitLimits.DEFAULT).partitions()) {
+      var group = row.use().members();
+      long others = group.responsive().stream().filter(id -> !id.equals(machine.name())).count();
+      if (row.number() != 0 && others <= group.all().size() / 2) {
+        return Optional.of(
+            "partition %d of the index has no majority without %s"
+                .formatted(row.number(), machine.name()));
+      }
+    }
+    try (var replicas = member.identity().replicas().members()) {
+      if (IndexVoter.voters(replicas).contains(machine.name())) {
+        replicas.remove(machine.name());
+      }
+    }
+    member.file().learn(Machines.update(changes.index(), stored -> stored.with(machine.removed())));
+    LOG.warn("machine {} is removed from the cluster", machine.name());
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,249 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.metadata.Index;
+import ninebark.metadata.Reports;
+import ninebark.metadata.raft.IndexGroup;
+import ninebark.metadata.raft.IndexPeer;
+import ninebark.metadata.raft.MovedReplicas;
+import ninebark.storagenode.trust.CertificateName;
+import ninebark.storagenode.trust.ProcessRole;
+
+/**
+ * The present and former members of a cluster. The index has a row for each, and each member has a
+ * copy, because it must know the others before it can reach the index.
+ *
+ * <p>Entries are only added, raised to a later version, or marked as removed. So any two copies can
+ * be {@linkplain #merge merged}, in any order, and an outdated copy never brings a removed machine
+ * back.
+ */
+public record Machines(List<Machine> all) {
+  private static final String ROWS = "machines/";
+
+  /** More voters would make each write wait longer, for little gain. */
+  private static final int MAX_VOTERS = 5;
+
+  public Machines {
+    all =
+        all.stream()
+            .sorted(Comparator.comparing(Machine::name).thenComparing(Machine::key))
+            .toList();
+  }
+
+  /** Returns a changed list, or throws if the change is impossible. It may run several times. */
+  interface Change {
+    Machines of(Machines stored) throws IOException;
+  }
+
+  /** Changes the list in the index atomically, and returns the result. */
+  static Machines update(Index index, Change change) throws IOException {
+    return Reports.compute(
+        index,
+        rows -> {
+          var entries =
+              rows.list(ROWS).stream()
+                  .map(row -> AdminJson.read(row.text(), Machine.class))
+                  .toList();
+          var stored = Set.copyOf(entries);
+          var changed = change.of(new Machines(List.of()).merge(new Machines(entries)));
+          for (var one : changed.all) {
+            if (!stored.contains(one)) {
+              // A removal has its own row, which no unconditional write of release 0.2.0 can undo.
+              rows.put(
+                  ROWS + one.key() + (one.isRemoved() ? "/removed" : ""), AdminJson.write(one));
+            }
+          }
+          return changed;
+        });
+  }
+
+  /** Returns the machines of both lists. A machine is removed if either list says so. */
+  public Machines merge(Machines other) {
+    var byKey = new HashMap<String, Machine>();
+    Stream.concat(all.stream(), other.all.stream())
+        .forEach(one -> byKey.merge(one.key(), one, BinaryOperator.maxBy(Machine.PRECEDENCE)));
+    return new Machines(List.copyOf(byKey.values()));
+  }
+
+  /**
+   * Returns this list with the copies that other members have sent.
+   *
+   * <p>The copy of a machine that another calls removed is ignored, because that machine may be
+   * stolen, and could add any key. It could also call all others removed, so the senders with the
+   * most accusers are ignored first. The copy of a machine that only stores never counts.
+   *
+   * @param replies the copies by the machine that has sent them
+   */
+  public Machines mergeReplies(Map<Machine, Machines> replies) {
+    var trusted = new HashMap<>(replies);
+    trusted.keySet().removeIf(sender -> !sender.holdsKeys() || !isMember(sender.key()));
+    while (true) {
+      var accuserCounts =
+          trusted.keySet().stream()
+              .collect(
+                  Collectors.toMap(
+                      sender -> sender,
+                      sender ->
+                          trusted.values().stream()
+                              .filter(copy -> copy.hasRemoved(sender))
+                              .count()));
+      long most = accuserCounts.values().stream().reduce(0L, Math::max);
+      if (most == 0) {
+        return trusted.values().stream().reduce(this, Machines::merge);
+      }
+      trusted.keySet().removeIf(sender -> accuserCounts.get(sender) == most);
+    }
+  }
+
+  private boolean hasRemoved(Machine machine) {
+    return withKey(machine.key()).filter(Machine::isRemoved).isPresent();
+  }
+
+  /**
+   * Returns this list with what a member says about itself: its address, and its roles if it holds
+   * all keys anyway.
+   *
+   * @param key the fingerprint that the member has proved
+   */
+  Machines withClaim(String key, Machine claimed) {
+    return withKey(key)
+        .filter(known -> !known.isRemoved() && claimed.version() > known.version())
+        .map(
+            known ->
+                with(
+                    known.changed(
+                        claimed.address(),
+                        known.holdsKeys() ? claimed.roles() : known.roles(),
+                        claimed.version())))
+        .orElse(this);
+  }
+
+  /** Adds a machine, unless its name was just taken or the index has no place for its replica. */
+  Machines withNew(Machine machine) throws IOException {
+    if (!unusedName(machine.name()).equals(machine.name())) {
+      throw new IOException(
+          "another machine has joined as " + machine.name() + " at the same time");
+    }
+    var grown = with(machine);
+    if (grown.voterCount() > IndexGroup.MAX_REPLICAS) {
+      throw new IllegalArgumentException(
+          "an index has at most %d replicas".formatted(IndexGroup.MAX_REPLICAS));
+    }
+    return grown;
+  }
+
+  public Machines with(Machine machine) {
+    return merge(new Machines(List.of(machine)));
+  }
+
+  /** Returns the present members, by name. */
+  public List<Machine> members() {
+    return all.stream().filter(one -> !one.isRemoved()).toList();
+  }
+
+  /** Returns the present members with a role, by name. */
+  public List<Machine> members(ProcessRole role) {
+    return members().stream().filter(one -> one.has(role)).toList();
+  }
+
+  public List<IndexPeer> replicas() {
+    return members(ProcessRole.INDEX).stream().map(Machine::replica).toList();
+  }
+
+  /** Returns the present addresses of the replicas that have moved, by their Raft addresses. */
+  Map<String, MovedReplicas.Move> movedReplicas() {
+    var moved = new HashMap<String, MovedReplicas.Move>();
+    members()
+        .forEach(
+            one ->
+                one.raftAddress()
+                    .ifPresent(
+                        at ->
+                            moved.put(
+                                at, new MovedReplicas.Move(one.indexAddress(), one.version()))));
+    return moved;
+  }
+
+  boolean isConverted() {
+    return all.stream().anyMatch(Machine::isConverted);
+  }
+
+  /** See {@link ninebark.storagenode.trust.Credentials.Members}. */
+  public boolean confirm(String key, CertificateName claimed) {
+    return withKey(key)
+        .filter(one -> !one.isRemoved() && one.name().equals(claimed.node()))
+        .filter(one -> one.roles().containsAll(claimed.roles()))
+        .isPresent();
+  }
+
+  public Optional<Machine> member(String name) {
+    return members().stream().filter(one -> one.name().equals(name)).findFirst();
+  }
+
+  /** Returns the present or former member whose key has this fingerprint. */
+  public Optional<Machine> withKey(String key) {
+    return all.stream().filter(one -> one.key().equals(key)).findFirst();
+  }
+
+  public boolean isMember(String key) {
+    return withKey(key).filter(one -> !one.isRemoved()).isPresent();
+  }
+
+  /** Returns the former members whose names no member has. */
+  public List<Machine> removed() {
+    return all.stream().filter(one -> member(one.name()).isEmpty()).toList();
+  }
+
+  /** Returns a name that no machine ever had: the wished one, or that name with a number. */
+  public String unusedName(String wished) {
+    var used = all.stream().map(Machine::name).collect(Collectors.toSet());
+    var name = wished;
+    for (int number = 2; used.contains(name); number++) {
+      name = wished + "-" + number;
+    }
+    return name;
+  }
+
+  /**
+   * Returns true if a member should add its replica to the voters of the index. Of the machines
+   * with all roles, only one votes in each AZ, because the loss of an AZ with two voters could take
+   * the majority. A machine with fewer roles was chosen for the index by its operator, and always
+   * votes.
+   */
+  public boolean shouldVote(Machine machine, Set<String> voters) {
+    if (isChosenVoter(machine)) {
+      return !voters.contains(machine.name());
+    }
+    var inAz =
+        members(ProcessRole.INDEX).stream().filter(one -> one.az().equals(machine.az())).toList();
+    return voters.size() < MAX_VOTERS
+        && inAz.stream().noneMatch(one -> voters.contains(one.name()) || isChosenVoter(one))
+        && inAz.indexOf(machine) == 0;
+  }
+
+  private static boolean isChosenVoter(Machine machine) {
+    return machine.has(ProcessRole.INDEX) && !machine.roles().equals(ProcessRole.ALL);
+  }
+
+  /** Returns the least number of replicas that vote once all members have joined. */
+  public int voterCount() {
+    var chosenAzs = members().stream().filter(Machines::isChosenVoter).map(Machine::az).toList();
+    long otherAzCount =
+        members(ProcessRole.INDEX).stream()
+            .map(Machine::az)
+            .distinct()
+            .filter(az -> !chosenAzs.contains(az))
+            .count();
+    return Math.max(chosenAzs.size(), (int) Math.min(MAX_VOTERS, chosenAzs.size() + otherAzCount));
+  }
+}

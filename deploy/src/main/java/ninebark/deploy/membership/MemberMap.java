@@ -1,0 +1,80 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.trust.ProcessRole;
+import ninebark.storagenode.wire.StorageNodes;
+
+/** Plans the changes with which the cluster map follows the list of members. Pure. */
+public final class MemberMap {
+  private MemberMap() {}
+
+  /**
+   * Returns the map with the new disks of a member, and with those of removed machines marked as
+   * failed; empty if nothing changes.
+   *
+   * <p>The disks of a removed machine wait for a member of their AZ that has not added its disks
+   * yet. Otherwise repair would begin on the other AZs, and all of it would be moved back later.
+   */
+  public static Optional<ClusterMap> follow(
+      ClusterMap map, Machines machines, List<DiskLocation> joining) throws IOException {
+    var added = joining.stream().filter(disk -> map.location(disk.disk()).isEmpty()).toList();
+    var nodes =
+        Stream.concat(map.disks().stream(), added.stream())
+            .map(DiskLocation::node)
+            .collect(Collectors.toSet());
+    var awaitedAzs =
+        machines.members(ProcessRole.STORAGE).stream()
+            .filter(one -> !nodes.contains(one.name()))
+            .map(Machine::az)
+            .collect(Collectors.toSet());
+    var failed = new LinkedHashSet<>(map.failed());
+    ofRemoved(map, machines)
+        .filter(disk -> !awaitedAzs.contains(disk.az()))
+        .forEach(disk -> failed.add(disk.disk()));
+    var marked = map.next(map.disks(), map.groups(), map.draining(), map.balancing(), failed);
+    if (added.isEmpty()) {
+      return Optional.of(marked).filter(_ -> !failed.equals(map.failed()));
+    }
+    return switch (Relocation.add(marked, added)) {
+      case Relocation.Result.Planned(var after) ->
+          Optional.of(
+              map.next(after.disks(), after.groups(), map.draining(), after.balancing(), failed));
+      case Relocation.Result.Refused(var reason) ->
+          throw new IOException("the disks of this machine cannot join: " + reason);
+    };
+  }
+
+  /** Returns the disks of removed machines that no placement group uses any more. */
+  public static List<DiskId> released(ClusterMap map, Machines machines) {
+    return ofRemoved(map, machines)
+        .map(DiskLocation::disk)
+        .filter(disk -> map.groupsUsing(disk).isEmpty())
+        .toList();
+  }
+
+  private static Stream<DiskLocation> ofRemoved(ClusterMap map, Machines machines) {
+    var removed = machines.removed().stream().map(Machine::name).collect(Collectors.toSet());
+    return map.disks().stream().filter(disk -> removed.contains(disk.node()));
+  }
+
+  /**
+   * Returns the storage nodes: members with that role, and removed machines that still have disks.
+   */
+  public static List<StorageNodes.Address> nodes(List<DiskLocation> disks, Machines machines) {
+    var withDisks = disks.stream().map(DiskLocation::node).collect(Collectors.toSet());
+    return Stream.concat(
+            machines.members(ProcessRole.STORAGE).stream(),
+            machines.removed().stream().filter(one -> withDisks.contains(one.name())))
+        .map(Machine::node)
+        .toList();
+  }
+}

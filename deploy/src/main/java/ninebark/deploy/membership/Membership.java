@@ -1,0 +1,168 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.zip.CRC32C;
+import ninebark.deploy.setup.credentials.PrivateFile;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.record.Since;
+import ninebark.storagenode.trust.MemberKeys;
+import ninebark.storagenode.trust.ProcessRole;
+
+/**
+ * The file {@code membership} of a data folder: all that a machine must remember to be a member of
+ * a cluster. It is secret. Like the root key, it is shared among the machine's drives, so the
+ * machine stays a member if the drive with its data folder fails.
+ *
+ * <p>The file has the line {@code ninebark membership 1}, this record as JSON, and the line {@code
+ * crc32c HEX} with the checksum of the text before it.
+ *
+ * @param machines this machine's copy of the list, in which its key identifies it
+ * @param disks the disks of this machine, with the names of nodes and AZs that a single server
+ *     gives them. The cluster knows them by the machine's name and AZ instead
+ * @param newDisks those of the disks that were not added to the cluster map yet
+ * @param invitations the tokens that this machine has made
+ */
+public record Membership(
+    Stage stage,
+    MemberKeys keys,
+    Machines machines,
+    List<DiskLocation> disks,
+    Set<DiskId> newDisks,
+    List<Invitation> invitations) {
+
+  private static final String FIRST_LINE = "ninebark membership 1\n";
+  private static final String CHECKSUM = "crc32c ";
+
+  /** The steps on the way into a cluster. An interrupted start continues with its step. */
+  public enum Stage {
+    /** A single server that has made a token. This stage is never saved. */
+    INVITING,
+    /** A single server whose next start turns it into the first member. */
+    CONVERTING,
+    /** An empty machine that has its key, and asks to be admitted. */
+    JOINING,
+    MEMBER
+  }
+
+  /**
+   * A token that this machine has made.
+   *
+   * @param rootKeyCount the number of versions that the root key had when the token was made
+   * @param replaces the name of the member whose place the new machine takes
+   * @param usedBy the fingerprint of the key that has used the token. That machine may use it
+   *     again, because it may not have received the reply
+   * @param roles those of the new machine; all, if release 0.2.0 has made the token
+   */
+  public record Invitation(
+      String secret,
+      Instant expiry,
+      int rootKeyCount,
+      Optional<String> replaces,
+      Optional<String> usedBy,
+      @Since(3) Set<ProcessRole> roles) {
+    public Invitation {
+      roles = roles.isEmpty() ? ProcessRole.ALL : Set.copyOf(roles);
+    }
+
+    /** Omits the secret. */
+    @Override
+    public String toString() {
+      return "Invitation[" + expiry + "]";
+    }
+  }
+
+  public Membership {
+    disks = List.copyOf(disks);
+    newDisks = Set.copyOf(newDisks);
+    invitations = List.copyOf(invitations);
+  }
+
+  /** Returns the membership of a machine that knows no other yet. */
+  public static Membership of(Stage stage, MemberKeys keys) {
+    return new Membership(stage, keys, new Machines(List.of()), List.of(), Set.of(), List.of());
+  }
+
+  /** Returns this machine; there is none while it is joining. */
+  public Machine self() {
+    return machines.withKey(keys.fingerprint()).orElseThrow();
+  }
+
+  public Membership with(Stage next) {
+    return new Membership(next, keys, machines, disks, newDisks, invitations);
+  }
+
+  public Membership with(Machines known) {
+    return new Membership(stage, keys, known, disks, newDisks, invitations);
+  }
+
+  public Membership withDisks(List<DiskLocation> all, Set<DiskId> notInMap) {
+    return new Membership(stage, keys, machines, all, notInMap, invitations);
+  }
+
+  public Membership withInvitations(List<Invitation> open) {
+    return new Membership(stage, keys, machines, disks, newDisks, open);
+  }
+
+  /** Returns the disks of this machine as the cluster knows them. */
+  public List<DiskLocation> announcedDisks() {
+    var self = self();
+    return disks.stream().map(disk -> disk.onNode(self.name(), self.az())).toList();
+  }
+
+  /** Returns the announced disks that were not added to the cluster map yet. */
+  List<DiskLocation> joiningDisks() {
+    return announcedDisks().stream().filter(disk -> newDisks.contains(disk.disk())).toList();
+  }
+
+  /** Forgets the disks that an operator has removed from the map, so that no start opens them. */
+  Membership withDisksInMap(Set<DiskId> inMap) {
+    return withDisks(disks.stream().filter(disk -> inMap.contains(disk.disk())).toList(), Set.of());
+  }
+
+  /** Reads the file of a data folder; empty for a single server. */
+  public static Optional<Membership> read(Path data) throws IOException {
+    var file = data.resolve(DataFolder.MEMBERSHIP);
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    var text = PrivateFile.read(file);
+    int end = text.lastIndexOf(CHECKSUM);
+    if (!text.startsWith(FIRST_LINE)
+        || end < 0
+        || !text.equals(withChecksum(text.substring(0, end)))) {
+      throw new IOException(
+          file
+              + ": is damaged, or was written by a newer release. With several drives, delete the"
+              + " file, and the next start restores it from them. Otherwise replace this machine:"
+              + " 'ninebark node invite --replace NAME'");
+    }
+    return Optional.of(AdminJson.read(text.substring(FIRST_LINE.length(), end), Membership.class));
+  }
+
+  public void write(Path data) throws IOException {
+    Folders.writePrivately(data.resolve(DataFolder.MEMBERSHIP), text());
+  }
+
+  /** Returns the content of the file. */
+  String text() {
+    return withChecksum(FIRST_LINE + AdminJson.write(this));
+  }
+
+  private static String withChecksum(String text) {
+    var crc = new CRC32C();
+    crc.update(text.getBytes(StandardCharsets.UTF_8));
+    return text + CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
+  }
+}

@@ -1,0 +1,201 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.membership.ClusterIndex;
+import ninebark.deploy.membership.FirstMember;
+import ninebark.deploy.membership.IndexVoter;
+import ninebark.deploy.membership.MapChanges;
+import ninebark.deploy.membership.Member;
+import ninebark.deploy.membership.MemberClasses;
+import ninebark.deploy.membership.MemberMap;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.JoiningDisks;
+import ninebark.deploy.setup.traces.TraceExport;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.tier.Tiers;
+import ninebark.metadata.ClusterTasks;
+import ninebark.metadata.Index;
+import ninebark.metadata.Upgrade;
+import ninebark.metadata.raft.DrivePositions;
+import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.time.IndexPeers;
+import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.shard.LocalDisks;
+import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.task.TaskRunner;
+import ninebark.storagenode.trust.ProcessRole;
+import ninebark.storagenode.wire.StorageNodes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The index and the disks of a cluster, as a member with a gateway or an index replica uses them.
+ * It also runs the member's own replica and storage node, as far as the member has these roles.
+ */
+final class MemberBackend implements Backend {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberBackend.class);
+
+  private final Store.Inputs inputs;
+  private final Optional<SelfRepairingIndex> replica;
+  private final Index index;
+  private final Timekeeper time;
+  final Member member;
+  final Optional<LocalDisks> ownDisks;
+  final StorageNodes nodes;
+  final ClusterIndex replicas;
+
+  /** The connection to the Raft group of the root partition. */
+  final IndexMembers indexMembers;
+
+  /** The disks in the cluster map, for which even a removed machine counts as a storage node. */
+  private List<DiskLocation> disksInMap = List.of();
+
+  MemberBackend(
+      Store.Inputs inputs,
+      StorePlace.InCluster place,
+      RocksMemory memory,
+      Consumer<Throwable> panic)
+      throws IOException {
+    this.inputs = inputs;
+    member = place.member();
+    var resources = inputs.resources();
+    var folder = place.folder();
+    ownDisks = serveDisks(inputs, member, memory);
+    nodes = resources.add(member.identity().connect(Set.of(), inputs.meters()));
+    member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
+    replica =
+        member.self().has(ProcessRole.INDEX)
+            ? Optional.of(openReplica(folder, memory, panic))
+            : Optional.empty();
+    replicas = member.identity().replicas();
+    index = resources.add(replicas.index(replica, inputs.clock(), inputs.meters()));
+    indexMembers = resources.add(replicas.members());
+    var peers =
+        new IndexPeers(inputs.name(), indexMembers, () -> member.machines().replicas(), replica);
+    time =
+        resources.add(
+            new Timekeeper(
+                inputs.clock(), index, Optional.of(peers), inputs.config().timekeeping()),
+            folder.index());
+    awaitIndex();
+    time.start();
+    if (replica.isEmpty()) {
+      // A replica checks this itself.
+      var upgrade = index.upgrade();
+      Upgrade.requireKnown("index", upgrade.levelInUse(), upgrade.newLevel());
+    }
+    FirstMember.unmark(folder.index());
+    resources.add(member.listReader(index)).start();
+  }
+
+  /** Opens and serves the disks of a member, if it has the role storage. */
+  static Optional<LocalDisks> serveDisks(Store.Inputs inputs, Member member, RocksMemory memory)
+      throws IOException {
+    if (!member.self().has(ProcessRole.STORAGE)) {
+      return Optional.empty();
+    }
+    var resources = inputs.resources();
+    var disks = resources.add(member.openDisks(memory, inputs.meters()));
+    var traces =
+        resources.add(
+            TraceExport.start(inputs.config().traces(), inputs.name(), Version.ofBuild()));
+    resources.add(member.serve(disks, traces, inputs.meters()));
+    return Optional.of(disks);
+  }
+
+  private SelfRepairingIndex openReplica(
+      DataFolder folder, RocksMemory memory, Consumer<Throwable> panic) throws IOException {
+    var opened =
+        SelfRepairingIndex.open(
+            folder.index(),
+            IndexVoter.awaitMembership(member, folder, inputs.config()),
+            IndexLimits.DEFAULT,
+            memory,
+            inputs.clock(),
+            inputs.meters(),
+            panic,
+            ownDisks.map(DrivePositions::on).orElseGet(DrivePositions::none));
+    IndexVoter.followMoves(member, opened);
+    return inputs.resources().add(opened, folder.index());
+  }
+
+  /**
+   * Waits for the index without a limit, because after a power failure the machines return at
+   * different times, and the others need this replica for their majority.
+   */
+  private void awaitIndex() throws IOException {
+    while (true) {
+      try {
+        time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
+        return;
+      } catch (IOException offline) {
+        if (Thread.currentThread().isInterrupted()) {
+          throw offline;
+        }
+        LOG.warn("waiting until most machines run: {}", Failures.describe(offline));
+      }
+    }
+  }
+
+  /**
+   * Returns the worker that makes the replica vote. It starts last, when no start can fail any
+   * more.
+   */
+  Optional<IndexVoter> voter() {
+    return replica.map(_ -> inputs.resources().add(new IndexVoter(member)));
+  }
+
+  synchronized void follow(ClusterMap map) {
+    disksInMap = map.disks();
+    connectNodes();
+  }
+
+  private synchronized void connectNodes() {
+    nodes.setNodes(MemberMap.nodes(disksInMap, member.machines()));
+  }
+
+  @Override
+  public Index index() {
+    return index;
+  }
+
+  @Override
+  public Optional<SelfRepairingIndex> replica() {
+    return replica;
+  }
+
+  @Override
+  public Timekeeper time() {
+    return time;
+  }
+
+  @Override
+  public Shards openShards(Tiers tiers) throws IOException, ConfigException {
+    var map = MapChanges.open(member, index, nodes, inputs.config()).map();
+    follow(map.get());
+    var classes = new MemberClasses(map, inputs.config());
+    var disks = inputs.resources().add(nodes.disks(map));
+    var tasks =
+        new ClusterTasks(index, nodes.tasks(map), new TaskRunner(disks::disk), inputs.meters());
+    return new Shards(
+        map,
+        new StorageClasses(classes, tiers),
+        classes::attainable,
+        disks,
+        ownDisks,
+        tasks,
+        JoiningDisks.OF_MEMBER);
+  }
+}

@@ -1,0 +1,140 @@
+package ninebark.deploy.process;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Consumer;
+import ninebark.deploy.membership.ClusterIdentity;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.ClusterMapUpdate;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.IndexDrives;
+import ninebark.deploy.setup.plan.NewDisks;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.lifecycle.tier.Tiers;
+import ninebark.metadata.CurrentClusterMap;
+import ninebark.metadata.Index;
+import ninebark.metadata.SplitLimits;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.raft.DrivePositions;
+import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.shard.LocalDisks;
+import ninebark.storagenode.shard.RocksMemory;
+import ninebark.storagenode.task.TaskRunner;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The index of a single server with its mirrors, and its disks. */
+final class ServerBackend implements Backend {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerBackend.class);
+
+  private final Store.Inputs inputs;
+  private final NinebarkConfig config;
+  private final DataFolder folder;
+  private final RocksMemory memory;
+  private final SelfRepairingIndex index;
+  private final Timekeeper time;
+  final IndexMirrors mirrors;
+  final IndexDrives drives;
+
+  ServerBackend(
+      Store.Inputs inputs, DataFolder folder, RocksMemory memory, Consumer<Throwable> panic)
+      throws IOException {
+    this.inputs = inputs;
+    this.folder = folder;
+    this.memory = memory;
+    config = inputs.config();
+    var resources = inputs.resources();
+    mirrors =
+        IndexMirrors.open(
+            folder.index(), LocalDisks.findDisks(folder.root(), folder.cluster()), memory);
+    mirrors.allowSpinUp(config.disk().spinUpTime());
+    index =
+        resources.add(
+            SelfRepairingIndex.open(
+                folder.index(),
+                new ReplicaMembership.Standalone(Optional.of(mirrors)),
+                IndexLimits.DEFAULT,
+                memory,
+                inputs.clock(),
+                inputs.meters(),
+                panic,
+                DrivePositions.none()),
+            folder.index());
+    time =
+        resources.add(
+            new Timekeeper(inputs.clock(), index, Optional.empty(), config.timekeeping()),
+            folder.index());
+    time.awaitTime(Deadline.after(ClusterIdentity.START_TIMEOUT));
+    time.start();
+    drives = IndexDrives.of(config);
+    if (!config.cluster().partitionLimits().equals(SplitLimits.DEFAULT)) {
+      LOG.warn(
+          "cluster.partition-limits: has no effect until other machines join, because the index of a single server is never split");
+    }
+  }
+
+  @Override
+  public Index index() {
+    return index;
+  }
+
+  @Override
+  public Optional<SelfRepairingIndex> replica() {
+    return Optional.of(index);
+  }
+
+  @Override
+  public Timekeeper time() {
+    return time;
+  }
+
+  @Override
+  public Shards openShards(Tiers tiers) throws IOException, ConfigException {
+    var map = new CurrentClusterMap(index, new ClusterMapUpdate(index, config, folder).read());
+    var classes = new StorageClasses(ClusterPlan.classes(map.get(), config).configured(), tiers);
+    var local =
+        inputs
+            .resources()
+            .add(
+                LocalDisks.openForServing(
+                    folder.root(),
+                    folder.cluster(),
+                    map.get().disks(),
+                    config.disk(),
+                    memory,
+                    inputs.meters()));
+    inputs
+        .resources()
+        .add(mirrors)
+        .start(
+            () -> SecretFiles.soundAmong(local, map.get().disks()),
+            drive -> isPreferredForMirror(drive, map.get()));
+    return new Shards(
+        map,
+        classes,
+        () -> config,
+        local,
+        Optional.of(local),
+        new TaskRunner(local::disk),
+        NewDisks.ofServer(local, folder, config));
+  }
+
+  /** Any other drive is better than a draining drive, so a drain moves the mirror too. */
+  private boolean isPreferredForMirror(Drive drive, ClusterMap map) {
+    boolean isDraining =
+        map.draining().stream()
+            .flatMap(disk -> map.location(disk).stream())
+            .anyMatch(disk -> disk.drive().folder().equals(drive.folder()));
+    return !isDraining
+        && (drives.isPreferred(drive)
+            || mirrors.disks().stream().anyMatch(map.draining()::contains));
+  }
+}

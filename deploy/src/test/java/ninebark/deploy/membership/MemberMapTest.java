@@ -1,0 +1,199 @@
+package ninebark.deploy.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.erasure.Scheme;
+import ninebark.metadata.fixture.MemoryIndex;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.ClusterMapChange;
+import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.trust.ProcessRole;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The cluster map and the voters of the index follow the list of members. */
+class MemberMapTest {
+  private static final NinebarkConfig CONFIG = NinebarkConfig.DEFAULT;
+
+  private Machines machines = new Machines(List.of(machine("a", "a")));
+  private ClusterMap map;
+
+  @BeforeEach
+  void beginAsOneServer() throws ConfigException {
+    var disks = ClusterPlan.imaginaryDisks(DiskFolders.layout(CONFIG));
+    var single = ClusterPlan.first(new UUID(1, 1), disks, CONFIG);
+    map = ClusterPlan.ofMembers(ClusterPlan.ofFirstMember(single, CONFIG, "a", "a"), CONFIG);
+  }
+
+  private static Machine machine(String name, String az) {
+    return machine(name, az, "all");
+  }
+
+  private static Machine machine(String name, String az, String roles) {
+    return Machine.of(name, az, JoinOptions.parseAddress(name), name, ProcessRole.parseAll(roles));
+  }
+
+  private void join(String name, String az) throws Exception {
+    machines = machines.with(machine(name, az));
+    var disks =
+        IntStream.range(0, 4)
+            .mapToObj(
+                n -> new DiskLocation(new DiskId(new UUID(name.hashCode(), n)), name, name, az, 4))
+            .toList();
+    var added = MemberMap.follow(map, machines, disks).orElseThrow();
+    assertThat(ClusterMapChange.refusal(map, added)).isEmpty();
+    map = ClusterPlan.ofMembers(added, CONFIG);
+    assertThat(ClusterPlan.ofMembers(map, CONFIG)).as("a restart changes nothing").isEqualTo(map);
+  }
+
+  private StripeKind longTermKind() {
+    return new MemberClasses(() -> map, CONFIG).get().get("STANDARD").longTermKind();
+  }
+
+  private int survivedAzCount() {
+    return FaultTolerance.of(map.groups(longTermKind()), map.disks()).azs().survived();
+  }
+
+  @Test
+  void the_codes_stay_until_other_machines_allow_codes_that_survive_an_az() throws Exception {
+    join("a2", "a");
+    assertThat(longTermKind().scheme()).isEqualTo(Scheme.rs(10, 4));
+    assertThat(survivedAzCount()).isZero();
+
+    join("b", "b");
+    assertThat(survivedAzCount()).isOne();
+    join("c", "c");
+    assertThat(longTermKind().scheme()).isEqualTo(Scheme.rs(7, 5));
+    assertThat(survivedAzCount()).isOne();
+  }
+
+  @Test
+  void the_disks_of_a_replaced_machine_fail_only_when_the_new_disks_are_there() throws Exception {
+    join("b", "b");
+    join("c", "c");
+    var codes = map.codes();
+    machines = machines.with(machine("c", "c").removed());
+    assertThat(MemberMap.follow(map, machines, List.of()).orElseThrow().failed()).hasSize(4);
+    assertThat(MemberMap.follow(map, machines.with(machine("d", "c")), List.of())).isEmpty();
+
+    join("d", "c");
+    assertThat(map.failed()).hasSize(4);
+    assertThat(map.codes()).isEqualTo(codes);
+    assertThat(MemberMap.released(map, machines)).as("groups still use them").isEmpty();
+  }
+
+  @Test
+  void a_member_that_missed_a_removal_takes_no_keys_from_the_removed_machine() {
+    var honest = machine("b", "b");
+    var stolen = machine("c", "c");
+    var outdated = machines.with(honest).with(stolen);
+    var current = outdated.with(stolen.removed());
+    var forged = outdated.with(machine("intruder", "c"));
+
+    assertThat(outdated.mergeReplies(Map.of(honest, current, stolen, forged))).isEqualTo(current);
+    assertThat(
+            outdated.mergeReplies(Map.of(honest, current, stolen, forged.with(honest.removed()))))
+        .as("of two machines that call each other removed, neither is believed")
+        .isEqualTo(outdated);
+  }
+
+  @Test
+  void each_az_has_one_voter() {
+    machines = machines.with(machine("a2", "a")).with(machine("b", "b")).with(machine("b2", "b"));
+
+    assertThat(machines.members())
+        .filteredOn(one -> machines.shouldVote(one, Set.of("a")))
+        .extracting(Machine::name)
+        .containsExactly("b");
+  }
+
+  @Test
+  void a_removed_machine_cannot_hide_its_removal_by_calling_all_others_removed() {
+    var first = machine("a", "a");
+    var second = machine("b", "b");
+    var stolen = machine("c", "c");
+    var outdated = machines.with(second).with(stolen);
+    var current = outdated.with(stolen.removed());
+    var forged = outdated.with(first.removed()).with(second.removed());
+
+    assertThat(outdated.mergeReplies(Map.of(first, current, second, current, stolen, forged)))
+        .isEqualTo(current);
+  }
+
+  @Test
+  void a_machine_that_only_stores_changes_nothing_on_the_list_but_its_own_address() {
+    var node = machine("s", "b", "storage");
+    var known = machines.with(node);
+    var forged = known.with(machine("intruder", "b")).with(machine("a", "a").removed());
+    assertThat(known.mergeReplies(Map.of(node, forged))).isEqualTo(known);
+
+    var elsewhere = JoinOptions.parseAddress("elsewhere");
+    var claim = machine("a", "a").changed(elsewhere, ProcessRole.ALL, 1);
+    assertThat(known.withClaim("s", claim))
+        .isEqualTo(machines.with(node.changed(elsewhere, node.roles(), 1)));
+  }
+
+  @Test
+  void copies_with_moves_and_removals_merge_to_the_same_list_in_any_order() {
+    var first = machine("b", "b");
+    var moved = first.changed(JoinOptions.parseAddress("x"), first.roles(), 1);
+    var clone = first.changed(JoinOptions.parseAddress("y"), first.roles(), 1);
+    var entries = List.of(first, moved, clone, first.removed(), moved.removed());
+    for (var one : entries) {
+      for (var other : entries) {
+        var merged = machines.with(one).with(other);
+        assertThat(merged).isEqualTo(machines.with(other).with(one));
+        assertThat(merged.isMember("b")).isEqualTo(!one.isRemoved() && !other.isRemoved());
+        assertThat(merged.withKey("b").orElseThrow().replica()).isEqualTo(first.replica());
+      }
+    }
+  }
+
+  @Test
+  void a_machine_that_was_chosen_for_the_index_votes_and_one_without_that_role_does_not() {
+    machines =
+        machines
+            .with(machine("i", "a", "index"))
+            .with(machine("b", "b", "storage"))
+            .with(machine("b2", "b"));
+
+    assertThat(machines.members())
+        .filteredOn(one -> machines.shouldVote(one, Set.of("a")))
+        .extracting(Machine::name)
+        .containsExactly("b2", "i");
+  }
+
+  @Test
+  void of_two_machines_that_join_under_one_name_at_once_only_the_first_is_added()
+      throws IOException {
+    var index = new MemoryIndex(InstantSource.system());
+    var first = machine("b", "b");
+    var second = Machine.of("b", "b", first.address(), "another key", ProcessRole.ALL);
+
+    assertThatThrownBy(
+            () ->
+                Machines.update(
+                    index,
+                    stored -> {
+                      var _ = Machines.update(index, meanwhile -> meanwhile.with(first));
+                      return stored.withNew(second);
+                    }))
+        .hasMessageContaining("at the same time");
+    assertThat(Machines.update(index, stored -> stored).all()).containsExactly(first);
+  }
+}
