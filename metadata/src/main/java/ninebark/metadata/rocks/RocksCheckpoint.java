@@ -12,21 +12,17 @@ import ninebark.storagenode.file.Folders;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes consistent copies of a database that has no write-ahead log. RocksDB makes them of hard
  * links. On a file system without them, such as exFAT, the files are copied. Threads: safe.
  */
 final class RocksCheckpoint {
-  private static final Logger LOG = LoggerFactory.getLogger(RocksCheckpoint.class);
 
   /** The file that names the manifest. */
   private static final String CURRENT = "CURRENT";
 
   private final RocksDB db;
-  private volatile boolean hasWarned;
 
   RocksCheckpoint(RocksDB db) {
     this.db = db;
@@ -42,12 +38,7 @@ final class RocksCheckpoint {
         if (!lacksHardLinks(draft)) {
           throw failed;
         }
-        if (!hasWarned) {
-          hasWarned = true;
-          LOG.warn(
-              "{}: the file system has no hard links, so each snapshot copies the whole index; keep a large store on ext4 or XFS",
-              db.getName());
-        }
+
         copyFiles(draft);
         Files.move(draft, folder, StandardCopyOption.ATOMIC_MOVE);
         Folders.sync(folder.toAbsolutePath().getParent());

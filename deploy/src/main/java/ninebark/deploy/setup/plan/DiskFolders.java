@@ -3,6 +3,7 @@ package ninebark.deploy.setup.plan;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -132,6 +133,7 @@ public final class DiskFolders {
       for (var secret : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
       }
+      FileSystemProbe.report(data, responding(config));
       return data;
     } catch (IOException | ConfigException | RuntimeException failure) {
       data.close();
@@ -558,7 +560,14 @@ public final class DiskFolders {
     while (Files.exists(az.resolve("disk-" + number), java.nio.file.LinkOption.NOFOLLOW_LINKS)) {
       number++;
     }
-    Files.createSymbolicLink(az.resolve("disk-" + number), folder);
+    try {
+      Files.createSymbolicLink(az.resolve("disk-" + number), folder);
+    } catch (FileSystemException refused) {
+      throw new IOException(
+          "%s: cannot create a symbolic link to the disk %s. If this file system has no such links, like exFAT, name a data folder on another file system with --data"
+              .formatted(az, folder),
+          refused);
+    }
     Folders.sync(az);
   }
 }
