@@ -1,4 +1,7 @@
 <configuration>
+  <!-- The levels below also apply to libraries that use java.util.logging. -->
+  <contextListener class="ch.qos.logback.classic.jul.LevelChangePropagator"/>
+
   <!-- Logs go to standard error; standard output belongs to what a person asked for. -->
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
@@ -26,6 +29,8 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- It repeats failures that its client gets, also those of a search for a partition. -->
   <logger name="org.apache.ratis.grpc.server.GrpcAdminProtocolService" level="ERROR"/>
+  <!-- It prints a stack trace for each failed look-up of a restarting pod, which the store reports itself. -->
+  <logger name="org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.apache.kafka" level="ERROR"/>
 

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import ninebark.gateway.client.LocalClient;
+import ninebark.gateway.record.AccessLog;
 import ninebark.storagenode.failure.Failures;
 
 /**
@@ -42,7 +43,8 @@ public final class SelfRequest {
 
   private Optional<String> send() {
     try {
-      var response = client.send("GET", "/ninebark-health", "location", new byte[0], TIMEOUT);
+      var response =
+          client.send("GET", "/" + AccessLog.HEALTH_BUCKET, "location", new byte[0], TIMEOUT);
       // 503 SlowDown means that this client has used up its memory limit; others are still served.
       boolean served = response.matches("(?s)HTTP/1.1 [234].*") || response.contains("SlowDown");
       return served

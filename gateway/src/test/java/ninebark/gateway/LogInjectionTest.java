@@ -114,6 +114,14 @@ class LogInjectionTest {
   }
 
   @Test
+  void only_the_health_check_is_left_out_of_the_access_log() throws Exception {
+    var check = get("/ninebark-health?location=").header("x-amz-request-id");
+    var listing = get("/ninebark-health").header("x-amz-request-id");
+    assertThat(ACCESS_LINES.await(listing)).contains("NoSuchBucket");
+    assertThat(ACCESS_LINES.lines).noneMatch(line -> line.contains(check));
+  }
+
+  @Test
   void an_invalid_bucket_name_cannot_leave_its_quotes_in_the_access_log() throws Exception {
     var id = get("/%0Aforged%1B%22/k").header("x-amz-request-id");
     var line = ACCESS_LINES.await(id);

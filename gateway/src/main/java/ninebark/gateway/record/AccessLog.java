@@ -1,5 +1,6 @@
 package ninebark.gateway.record;
 
+import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import ninebark.gateway.http.Exchange;
 import ninebark.storagenode.wire.AddressText;
@@ -12,10 +13,13 @@ import org.slf4j.LoggerFactory;
 public final class AccessLog {
   private static final Logger LOG = LoggerFactory.getLogger("ninebark.access");
 
+  /** The bucket that the gateway looks up to check its own health. */
+  public static final String HEALTH_BUCKET = "ninebark-health";
+
   private AccessLog() {}
 
   public static void write(AccessRecord accessRecord, Exchange exchange, long nanos) {
-    if (!LOG.isInfoEnabled()) {
+    if (!LOG.isInfoEnabled() || isPassedHealthCheck(accessRecord, exchange)) {
       return;
     }
     var line = new StringBuilder(320);
@@ -34,6 +38,14 @@ public final class AccessLog {
     text(line, "client", AddressText.of(exchange.client()));
     line.setLength(line.length() - 1);
     LOG.info("{}", line.append('}'));
+  }
+
+  /** Kubernetes causes such a request every five seconds, and each would look like a failure. */
+  private static boolean isPassedHealthCheck(AccessRecord accessRecord, Exchange exchange) {
+    return accessRecord.bucket.equals(HEALTH_BUCKET)
+        && accessRecord.label().equals("GetBucketLocation")
+        && accessRecord.status == 404
+        && exchange.clientAddress().filter(InetAddress::isLoopbackAddress).isPresent();
   }
 
   private static void number(StringBuilder line, String name, long value) {
