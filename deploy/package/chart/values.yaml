@@ -24,6 +24,7 @@ credentialsSecret: ""
 # Secret of type kubernetes.io/tls for HTTPS on both ports.
 tlsSecret: ""
 
+# An upgrade alone cannot change the next four values. To grow a store, follow 'Add or enlarge volumes' in INSTALL.md.
 # Volume of each pod for the index and the keys. Without disks, it also holds the objects.
 dataSize: 100Gi
 # Volumes of each pod for objects, on as many drives. From three on, any two of a single server may fail.

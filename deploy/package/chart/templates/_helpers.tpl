@@ -22,6 +22,57 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- end }}
 
+{{- /* A quantity in bytes, because Kubernetes stores 1024Gi as 1Ti. */}}
+{{- define "ninebark.bytes" -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 }}
+{{- mulf (trimSuffix $unit (toString .)) (get $factors $unit) | int64 }}
+{{- end }}
+
+{{- /*
+Refuses changes that Kubernetes does not allow in a StatefulSet. Helm would notice them only after it has changed the other
+objects. The arguments are the root, and the claims of the volumes by their names.
+*/}}
+{{- define "ninebark.checkUpgrade" -}}
+{{- $root := index . 0 }}
+{{- $values := $root.Values }}
+{{- $claims := index . 1 }}
+{{- with (lookup "apps/v1" "StatefulSet" $root.Release.Namespace $root.Release.Name).spec }}
+{{- if ne (eq .serviceName $root.Release.Name) (empty $values.zones) }}
+{{- fail "zones: the chart cannot turn a single server into a cluster, or a cluster into a single server. Nothing was changed. Keep the installed values with --reuse-values, or install a second release and copy the buckets with 'ninebark migrate'" }}
+{{- end }}
+{{- $installed := dict }}
+{{- $descriptions := list }}
+{{- range .volumeClaimTemplates }}
+{{- $size := .spec.resources.requests.storage }}
+{{- $_ := set $installed .metadata.name (list (include "ninebark.bytes" $size) (.spec.storageClassName | default "")) }}
+{{- $descriptions = append $descriptions (printf "%s (%s, %s class)" .metadata.name $size (.spec.storageClassName | default "default")) }}
+{{- end }}
+{{- $wanted := dict }}
+{{- range $name, $claim := $claims }}
+{{- if not $claim }}
+{{- $size := eq $name "data" | ternary $values.dataSize $values.diskSize }}
+{{- $_ := set $wanted $name (list (include "ninebark.bytes" $size) ($values.storageClassName | default "")) }}
+{{- end }}
+{{- end }}
+{{- if not (deepEqual $installed $wanted) }}
+{{- fail (printf "diskCount, diskSize, dataSize, storageClassName: the installed pods claim the volumes [%s], and Kubernetes does not let an upgrade change that. Nothing was changed. Keep the installed values with --reuse-values, or follow 'Add or enlarge volumes' in INSTALL.md" (join ", " $descriptions)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /*
+The name of the ConfigMap. Each number of disks has its own, because 'helm rollback' and 'kubectl apply' bypass the check above,
+and must not list other disks than the pods have. An installed StatefulSet keeps its ConfigMap, also that of chart 0.2.0.
+*/}}
+{{- define "ninebark.configName" -}}
+{{- $name := printf "%s-%d-disks" .Release.Name (int .Values.diskCount) }}
+{{- range dig "spec" "template" "spec" "volumes" list (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
+{{- if eq .name "config" }}{{ $name = .configMap.name }}{{ end }}
+{{- end }}
+{{- $name }}
+{{- end }}
+
 {{- define "ninebark.diskCount" -}}
 {{ len .Values.existingClaims.disks | default (int .Values.diskCount) }}
 {{- end }}

@@ -26,7 +26,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "ninebark.configName" . }}
   labels: {{- include "ninebark.labels" . | nindent 4 }}
 data:
   ninebark.yaml: |

@@ -8,6 +8,7 @@
 {{- range $index, $claim := .Values.existingClaims.disks }}
 {{- $_ := set $claims (printf "disk-%d" $index) $claim }}
 {{- end }}
+{{- include "ninebark.checkUpgrade" (list . $claims) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -133,6 +134,7 @@ spec:
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/ninebark, readOnly: true}
+            - {name: kubernetes, mountPath: /kubernetes, readOnly: true}
             {{- if .Values.tlsSecret }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
@@ -150,7 +152,10 @@ spec:
           # that grow with the store. Kubernetes would evict a pod that exceeds a limit.
           emptyDir: {}
         - name: config
-          configMap: {name: {{ .Release.Name }}}
+          configMap: {name: {{ include "ninebark.configName" . }}}
+        # The certificate of the cluster's authority, with which a route can verify the logins of service accounts.
+        - name: kubernetes
+          configMap: {name: kube-root-ca.crt, optional: true}
         {{- with .Values.tlsSecret }}
         - name: tls
           secret: {secretName: {{ . }}}
