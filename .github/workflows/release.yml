@@ -36,7 +36,7 @@ jobs:
           apt-get update
           mkdir -p /usr/share/man/man1
           apt-get install -y --no-install-recommends ca-certificates git maven binutils rpm \
-            mmdebstrap umoci python3-yaml iproute2 procps systemd curl jq openssl bzip2
+            mmdebstrap iproute2 procps systemd curl jq openssl bzip2 podman crun netavark catatonit iptables python3-boto3
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
@@ -47,7 +47,7 @@ jobs:
       # MinIO's client, which the set-ups in deploy/package/containers run beside the server.
       - uses: mamba-org/setup-micromamba@v2
         with: {environment-name: mc, create-args: minio-client=2025.05.21.01.59.54, init-shell: none}
-      - run: PATH=$PATH:$MAMBA_ROOT_PREFIX/envs/mc/bin deploy/package/test
+      - run: PATH=$PATH:$MAMBA_ROOT_PREFIX/envs/mc/bin deploy/package/test archive deb images
       - run: deploy/package/test upgrade
       - uses: actions/upload-artifact@v4
         with:
@@ -58,17 +58,29 @@ jobs:
           if-no-files-found: error
           overwrite: true
 
-  chart:
+  engines:
     needs: packages
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 60
     permissions: {contents: read}
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
       - uses: actions/download-artifact@v4
         with: {name: build-ubuntu-24.04, path: target}
-      - run: deploy/package/test chart
+      - run: |
+          sudo apt-get update
+          sudo apt-get install -y podman crun netavark aardvark-dns catatonit containerd runc containernetworking-plugins \
+            xfsprogs python3-boto3
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: engines
+          init-shell: none
+          create-args: >-
+            kubernetes-server=1.34 kubernetes-node=1.34 kubernetes-client=1.34 kubernetes-helm=4 etcd coredns
+            docker-compose minio-server minio-client
+      - run: |
+          for kind in compose chart; do sudo env "PATH=$MAMBA_ROOT_PREFIX/envs/engines/bin:$PATH" deploy/package/test $kind; done
 
   site:
     needs: check
@@ -84,7 +96,7 @@ jobs:
 
   # Only this job has the key. It runs no build and no package.
   sign:
-    needs: [packages, chart, site]
+    needs: [packages, engines, site]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: release

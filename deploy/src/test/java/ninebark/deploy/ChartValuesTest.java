@@ -6,19 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Helm chart and the Compose file of a cluster, with their containers as real processes in
- * namespaces: see {@code package/test-cluster}. Needs root, helm and python3-yaml.
+ * What Helm renders from the values of the chart. {@code deploy/package/test chart} runs the chart
+ * on a Kubernetes.
  */
 @Tag("soak")
-class ContainerClusterIT {
+class ChartValuesTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   @TempDir static Path folder;
@@ -33,22 +31,7 @@ class ContainerClusterIT {
   }
 
   private static String run(String... command) throws Exception {
-    var program = new ProcessBuilder(command);
-    program.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    return Program.run(program, TIMEOUT);
-  }
-
-  private static String cluster(String kind, Path definition) throws Exception {
-    var work = Files.createDirectory(folder.resolve(kind));
-    var command =
-        new ArrayList<>(
-            List.of("unshare --mount --net --pid --fork --kill-child --mount-proc".split(" ", -1)));
-    // An own folder /run keeps the names of the networks apart from those of this machine.
-    command.addAll(List.of("bash", "-ec", "mount -t tmpfs tmpfs /run; exec \"$@\"", "-"));
-    command.addAll(List.of("package/test-cluster", kind, definition + "", ".", work + ""));
-    var output = run(command.toArray(String[]::new));
-    System.out.print(output);
-    return output;
+    return Program.run(new ProcessBuilder(command), TIMEOUT);
   }
 
   private static String render(String settings) throws Exception {
@@ -57,14 +40,11 @@ class ContainerClusterIT {
   }
 
   @Test
-  void pods_form_a_cluster_and_an_upgrade_waits_until_the_next_may_stop() throws Exception {
-    assertThat(cluster("chart", chart)).contains("chart: installed and upgraded");
-  }
-
-  @Test
-  void containers_form_a_cluster_that_survives_the_loss_of_one() throws Exception {
-    assertThat(cluster("compose", Path.of("package/compose-cluster.yaml")))
-        .contains("compose: stored and read");
+  void openshift_chooses_the_user() throws Exception {
+    assertThat(
+            run("helm", "template", "--api-versions", "security.openshift.io/v1", chart.toString()))
+        .contains("runAsNonRoot")
+        .doesNotContain("runAsUser");
   }
 
   @Test
