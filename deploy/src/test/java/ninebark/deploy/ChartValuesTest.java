@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What Helm renders from the values of the chart. {@code deploy/package/test chart} runs the chart
+ * Renders the Helm chart with different settings. {@code deploy/package/test chart} runs the chart
  * on a Kubernetes.
  */
 @Tag("soak")

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the owner at each start which features the file systems of a store lack. No request depends
- * on the result: the code that uses a feature falls back by itself, because the drives of a pool
- * may have different file systems.
+ * Writes to the log at each start which features the file systems of a store lack. No request
+ * depends on the result: the code that uses a feature falls back by itself, because the drives of a
+ * pool may have different file systems.
  */
 final class FileSystemProbe {
   private static final Logger LOG = LoggerFactory.getLogger(FileSystemProbe.class);
