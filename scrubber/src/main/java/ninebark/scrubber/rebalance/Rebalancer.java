@@ -87,6 +87,9 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
 
   private final Map<GroupId, String> waiting = new ConcurrentHashMap<>();
 
+  /** The reasons for which moves still wait. One group may have several. */
+  private final Set<String> loggedReasons = new HashSet<>();
+
   /**
    * @param mustYield true while other work needs the disks more
    * @param report takes a damaged shard that needs repair before it can be moved
@@ -174,13 +177,15 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
         .keySet()
         .retainAll(shardMoves.stream().map(ShardMove::group).collect(Collectors.toSet()));
     Set<ShardMove> completed = new HashSet<>();
-    move(shardMoves)
-        .forEach(
-            (move, found) -> {
-              if (isComplete(move, found)) {
-                completed.add(move);
-              }
-            });
+    var results = move(shardMoves);
+    loggedReasons.removeIf(
+        reason -> !results.containsValue(new ShardMover.TurnResult.Blocked(reason)));
+    results.forEach(
+        (move, found) -> {
+          if (isComplete(move, found)) {
+            completed.add(move);
+          }
+        });
     if (!completed.isEmpty()) {
       change(current -> ended(current, completed));
       // The same move may begin again, and then waits again.
@@ -268,7 +273,7 @@ public final class Rebalancer implements Worker.Owner, AutoCloseable {
       case ShardMover.TurnResult.Blocked(var reason) -> {
         empty.remove(move);
         // One disk may delay many groups: its reason is logged once.
-        if (!waiting.containsValue(reason)) {
+        if (loggedReasons.add(reason)) {
           LOG.info("shards {} of {} wait for their move: {}", move.shard(), move.group(), reason);
         }
         waiting.put(move.group(), reason);

@@ -2,6 +2,10 @@ package ninebark.scrubber.rebalance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,6 +33,7 @@ import ninebark.storagenode.placement.Relocation.Result;
 import ninebark.storagenode.task.TaskRunner;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 @Tag("gate")
 class RebalancerTest {
@@ -162,10 +167,21 @@ class RebalancerTest {
     for (var id : offline) {
       assertThat(isEmptyOnceBack(id)).as("an offline disk takes no shards").isTrue();
     }
+    var logger = (Logger) LoggerFactory.getLogger(Rebalancer.class);
+    var log = new ListAppender<ILoggingEvent>();
+    log.start();
+    logger.addAppender(log);
+    logger.setLevel(Level.INFO);
     for (int round = 0; round < 3; round++) {
       rebalancer.moveOnce();
       checkNothingLost();
     }
+    logger.detachAppender(log);
+    logger.setLevel(null);
+    assertThat(log.list)
+        .as("one line for each offline disk")
+        .filteredOn(line -> line.getMessage().contains("wait for"))
+        .hasSameSizeAs(offline);
     assertThat(map.get().shardMoves())
         .as("handoff disks stay until the disks are back")
         .isNotEmpty();
