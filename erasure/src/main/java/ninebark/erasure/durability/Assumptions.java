@@ -35,6 +35,11 @@ public record Assumptions(
                     .formatted(it.redundancy().label(), redundancy.label()));
           }
         });
+    if (fleet.driveCount().orElse(redundancy.n()) < redundancy.n()) {
+      throw new IllegalArgumentException(
+          "%s needs at least %d drives, found %d"
+              .formatted(redundancy.label(), redundancy.n(), fleet.driveCount().getAsInt()));
+    }
     if (layout.isEmpty() && !azLoss.none()) {
       throw new IllegalArgumentException("an AZ loss rate needs the number of shards per AZ");
     }

@@ -50,7 +50,11 @@ public record Claim(
                         + a.azLoss().twoAzsPerYear(it))
             .orElse(0.0);
     double nodes = a.massFailure().map(it -> it.perYear(process, groups, each)).orElse(0.0);
-    return groups * (GroupLoss.perYear(process, model, each) + a.floor().perYear()) + azs + nodes;
+    return groups
+            * (GroupLoss.perYear(process, model, each, groups, a.fleet().driveCount())
+                + a.floor().perYear())
+        + azs
+        + nodes;
   }
 
   /** Returns the yearly loss per object. An object is lost with any of its stripes. */
@@ -159,7 +163,11 @@ public record Claim(
                     Figures.number(a.fleet().stripesPerObject()),
                     a.fleet().stripesPerObject() == 1 ? "" : "s",
                     Figures.number(a.fleet().groupCount()),
-                    a.fleet().groupCount() == 1 ? "" : "s")));
+                    a.fleet().groupCount() == 1
+                        ? ""
+                        : a.fleet().driveCount().isPresent()
+                            ? "s on " + a.fleet().driveCount().getAsInt() + " drives"
+                            : "s that share no drives")));
     return lines;
   }
 

@@ -1,12 +1,22 @@
 package ninebark.erasure.durability;
 
+import java.util.OptionalInt;
+
 /**
  * The stored data and its placement groups. Stripes of one group share their disks, so failed disks
  * destroy them together, whereas corruption and read errors strike single stripes.
  *
  * <p>Source: Greenan, Plank and Wylie, "Mean time to meaningless", HotStorage 2010.
+ *
+ * @param driveCount the drives among which each group has chosen at random; empty if no two groups
+ *     share a drive
  */
-public record Fleet(double objectCount, double stripesPerObject, double groupCount) {
+public record Fleet(
+    double objectCount, double stripesPerObject, double groupCount, OptionalInt driveCount) {
+  public Fleet(double objectCount, double stripesPerObject, double groupCount) {
+    this(objectCount, stripesPerObject, groupCount, OptionalInt.empty());
+  }
+
   public Fleet {
     if (!(objectCount >= 1 && stripesPerObject >= 1 && groupCount >= 1)
         || Double.isInfinite(objectCount * stripesPerObject * groupCount)) {

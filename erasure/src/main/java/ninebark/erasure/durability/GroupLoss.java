@@ -1,5 +1,6 @@
 package ninebark.erasure.durability;
 
+import java.util.OptionalInt;
 import java.util.function.IntToDoubleFunction;
 
 /**
@@ -17,16 +18,30 @@ final class GroupLoss {
 
   /**
    * Returns how often per year a group loses data through disks and bad shards. All losses during
-   * one rebuild count as one event.
+   * one rebuild count as one event. An event that strikes several of so many groups, because they
+   * share drives, is divided among them.
    */
-  static double perYear(StripeProcess process, Model model, double stripes) {
+  static double perYear(
+      StripeProcess process, Model model, double stripes, double groups, OptionalInt drives) {
     int n = process.redundancy().n();
     int t = process.redundancy().tolerance();
+    // The probability that a group uses all of so many given drives.
+    IntToDoubleFunction uses =
+        disks ->
+            drives.isEmpty()
+                ? 0
+                : Combinatorics.choose(n, disks) / Combinatorics.choose(drives.getAsInt(), disks);
+    double ofFatalSet =
+        shareOfEvent(
+            uses.applyAsDouble(t + 1)
+                * process.redundancy().fatalPatterns(process.redundancy().nothingLost(), t + 1)
+                / Combinatorics.choose(n, t + 1),
+            groups);
     double events = 0;
     for (var stratum : process.strata()) {
       double loss = model.estimate(process.only(stratum)).lossPerYear();
       if (loss == 0 || stratum.badWithin(0) == 0) {
-        events += stratum.share() * loss;
+        events += stratum.share() * loss * ofFatalSet;
         continue;
       }
       double failures = stratum.disks().perYear();
@@ -39,14 +54,17 @@ final class GroupLoss {
               loss
                   * (lastIsDisk * Combinatorics.binomial(t, disks - 1, earlierIsDisk)
                       + (1 - lastIsDisk) * Combinatorics.binomial(t, disks, earlierIsDisk));
-      double ofGroup = stripes * lossWith.applyAsDouble(0) + lossWith.applyAsDouble(t + 1);
+      double ofGroup =
+          stripes * lossWith.applyAsDouble(0) + lossWith.applyAsDouble(t + 1) * ofFatalSet;
       for (int disks = 1; disks <= t; disks++) {
         double occasions =
             n * failures * Combinatorics.binomial(n - 1, disks - 1, missing / (1 + missing));
         if (process.order() == AssumedRepairOrder.SERIAL) {
           occasions *= process.spread().momentRatio(disks - 1);
         }
-        ofGroup += ofAnyStripe(lossWith.applyAsDouble(disks), occasions, stripes);
+        double own = ofAnyStripe(lossWith.applyAsDouble(disks), occasions, stripes);
+        ofGroup +=
+            own * shareOfEvent(uses.applyAsDouble(disks) * Math.min(1, own / occasions), groups);
       }
       events += stratum.share() * ofGroup;
     }
@@ -91,6 +109,11 @@ final class GroupLoss {
       }
       return Math.min(1, loss);
     }
+  }
+
+  /** Returns the events per struck group, if an occasion strikes each group with this chance. */
+  private static double shareOfEvent(double chance, double groups) {
+    return chance > 0 ? Combinatorics.atLeastOnce(chance, groups) / (chance * groups) : 1;
   }
 
   private static double ofAnyStripe(double lossOfOne, double occasions, double stripes) {

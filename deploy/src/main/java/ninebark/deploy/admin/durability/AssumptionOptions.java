@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.bench.units.TimeSpanConverter;
@@ -189,6 +190,12 @@ final class AssumptionOptions {
   private double groups = 300;
 
   @Option(
+      names = "--drives",
+      description =
+          "Drives that the groups share, which makes losses rarer and larger. Default: each group has its own.")
+  private Optional<Integer> drives = Optional.empty();
+
+  @Option(
       names = "--lost-nodes",
       description = "Nodes that fail at the same time, in each of --events events per year.")
   private Optional<Integer> dead = Optional.empty();
@@ -229,7 +236,12 @@ final class AssumptionOptions {
             .withLatent(
                 new LatentCorruption(FailureRate.perYear(corruption), scrub, corruptionRepair))
             .withReadErrors(new ReadErrors(readErrors, (double) shard.bytes()))
-            .withFleet(new Fleet(objects, stripes, groups))
+            .withFleet(
+                new Fleet(
+                    objects,
+                    stripes,
+                    groups,
+                    drives.map(OptionalInt::of).orElse(OptionalInt.empty())))
             .withFloor(FailureRate.perYear(floor));
     if (batch.isPresent()) {
       assumptions = assumptions.withBatches(batch(batch.get()));

@@ -109,7 +109,7 @@ function fleetView(a, width) {
     logAxis(title, Math.min(...all.map(of)), Math.max(...all.map(of))), (x, y) =>
       line(all.map((one, i) => [x(groups[i]), y(of(one))]), color, 3) + dot(x(a.groups), y(of(now)), color, .42))}</figure>`;
   return facts(fact('how often: once in', result('events', now.events, yearsBetween), 'any data is lost'),
-    fact('how much: each time', result('objects per event', now.objectsPerEvent, number) + ' objects', `${percent(now.objectsPerEvent / a.objects)} of all`),
+    fact('how much: each time', result('objects per event', now.objectsPerEvent, number) + ' objects', `${percent(now.objectsPerEvent / a.objects)} of all, or more if groups share drives`),
     fact('the mean loss', result('objects per year', now.objectsPerYear, number) + ' objects', 'per year'))
     + badShardsNote(a)
     + `<div class="pair">${curve('How often: years between losses', 'accent', one => 1 / one.events)}${curve('How much: objects per loss', 'violet', one => one.objectsPerEvent)}</div>`

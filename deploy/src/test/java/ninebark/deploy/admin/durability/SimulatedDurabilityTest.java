@@ -78,7 +78,7 @@ class SimulatedDurabilityTest {
           """)
   void the_command_agrees_with_the_simulation(double caution, String options) {
     var layout = Layout.of(options);
-    assertAgreement(layout.claim(), layout.simulate(layout.groups()), caution, caution);
+    assertAgreement(layout.claim(), layout.simulate(layout.groups()), caution);
   }
 
   /** The command takes drives for shards, so it must be asked for the code over the drives. */
@@ -92,14 +92,19 @@ class SimulatedDurabilityTest {
             .mapToObj(shard -> apart.drives().get(shard % driveCount))
             .toList();
     var observed = layout.simulate(List.of(new Group(drives, apart.survives(), apart.objects())));
-    assertAgreement(Layout.of("afr=200 scheme=" + effective).claim(), observed, 1, 1);
+    assertAgreement(Layout.of("afr=200 scheme=" + effective).claim(), observed, 1);
     assertThat(loss(layout.claim(), "perStripe")).isLessThan(observed.perStripe() / 2);
   }
 
-  @Test
-  void groups_that_share_all_drives_lose_as_much_but_in_fewer_events() {
-    var layout = Layout.of("scheme=3+1 corruption=0.01 groups=3 nodes=4");
-    assertAgreement(layout.claim(), layout.simulate(layout.groups()), 1, 3);
+  @ParameterizedTest
+  @CsvSource({
+    "scheme=3+1 corruption=0.01 groups=3 nodes=4 drives=4",
+    "scheme=4+2 afr=200 groups=8 nodes=6 drives=6",
+    "scheme=3+1 groups=20 nodes=8 drives=8"
+  })
+  void groups_that_share_drives_lose_as_much_but_in_fewer_events(String options) {
+    var layout = Layout.of(options);
+    assertAgreement(layout.claim(), layout.simulate(layout.groups()), 1);
   }
 
   /** Release 0.2.0 reported the loss of one stripe as the loss of any data in its group. */
@@ -110,8 +115,7 @@ class SimulatedDurabilityTest {
         .isGreaterThan(20 * loss(layout.claim(), "perStripe"));
   }
 
-  private static void assertAgreement(
-      JsonNode claim, Losses observed, double caution, double cautionOfEvents) {
+  private static void assertAgreement(JsonNode claim, Losses observed, double caution) {
     double objectCount = observed.objectsPerEvent() * observed.events() / observed.perObject();
     double perStripe = loss(claim, "perStripe") / observed.perStripe();
     double perObject = loss(claim, "perObject") / observed.perObject();
@@ -126,9 +130,9 @@ class SimulatedDurabilityTest {
         SEED, claim.get("scheme"), perStripe, perObject, perYear, howOften, howMuch);
     assertThat(List.of(perStripe, perObject, perYear))
         .allSatisfy(ratio -> assertThat(ratio).isBetween(1 / NOISE, caution * NOISE));
-    assertThat(howOften).as("how often").isBetween(1 / NOISE, cautionOfEvents * NOISE);
+    assertThat(howOften).as("how often").isBetween(1 / NOISE, caution * NOISE);
     // The same mean loss in more events makes each event smaller.
-    assertThat(howMuch).as("how much").isBetween(1 / (cautionOfEvents * NOISE), caution * NOISE);
+    assertThat(howMuch).as("how much").isBetween(1 / (caution * NOISE), caution * NOISE);
   }
 
   private static double loss(JsonNode claim, String of) {
