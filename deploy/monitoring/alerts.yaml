@@ -34,7 +34,10 @@ groups:
             and bring back offline disks. Restore from a backup what stays lost.
 
       - alert: NinebarkRedundancyGone
-        expr: min by (job, scheme) (ninebark_status_remaining_redundancy{job=~"ninebark.*"}) <= 0
+        # A healthy store on one drive survives no failed drive either.
+        expr: >-
+          min by (job, scheme) (ninebark_status_remaining_redundancy{job=~"ninebark.*"}) <= 0
+          and max by (job, scheme) (ninebark_status_missing_shards) > 0
         for: 1m
         labels: {severity: critical}
         annotations:

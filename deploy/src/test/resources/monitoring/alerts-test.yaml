@@ -17,6 +17,9 @@ tests:
       - {series: 'ninebark_status_missing_shards{job="ninebark-bad", scheme="RS(6,2)"}', values: "2x90"}
       - {series: 'ninebark_status_remaining_redundancy{job="ninebark-bad", scheme="RS(10,4)"}', values: "1x90"}
       - {series: 'ninebark_status_missing_shards{job="ninebark-bad", scheme="RS(10,4)"}', values: "3x90"}
+      # A store on one drive.
+      - {series: 'ninebark_status_remaining_redundancy{job="ninebark-good", scheme="RS(6,2)"}', values: "0x90"}
+      - {series: 'ninebark_status_missing_shards{job="ninebark-good", scheme="RS(6,2)"}', values: "0x90"}
       # A code with a single parity shard, and all shards present.
       - {series: 'ninebark_status_remaining_redundancy{job="ninebark-good", scheme="RS(2,1)"}', values: "1x90"}
       - {series: 'ninebark_status_missing_shards{job="ninebark-good", scheme="RS(2,1)"}', values: "0x90"}

@@ -52,7 +52,9 @@ class ExplainTest {
       System.out.println(text);
       assertThat(text)
           .contains(
-              "readable, and 2 more disks may fail now", "survives the failure of any 2 disks")
+              "readable, and 2 more disks may fail now",
+              "but disks share physical drives, of which 0 may fail now",
+              "survives the failure of any 2 disks")
           .doesNotContain("az-", "node");
       assertThat(Main.run("explain", "object", "s3://kept/none", "--admin", admin)).isEqualTo(1);
       assertThat(Main.run("explain", "object", "kept/none", "--admin", admin)).isEqualTo(2);
@@ -68,7 +70,7 @@ class ExplainTest {
           .doesNotContain("AZ");
       assertThat(store.pages().page("/metrics").body())
           .contains("ninebark_durability_nines{class=\"STANDARD\"}")
-          .contains("ninebark_durability_below_goal{class=\"STANDARD\"} 0.0")
+          .contains("ninebark_durability_below_goal{class=\"STANDARD\"} 1.0")
           .as("all disks are in one machine")
           .contains("ninebark_disk_free_bytes{disk=")
           .doesNotContain("az=", "node=");

@@ -166,7 +166,6 @@ class FirstPagesIT {
     return text.replace(folder + "/mnt", "/mnt")
         .replace(folder.toString(), "/srv")
         .replaceAll("after [\\d.]+ s|127\\.0\\.0\\.1:\\d+|\\b[A-Z\\d]{20}\\b", "")
-        .replaceAll("(?<=All disks are on ).*?: ", "")
         .lines()
         .filter(line -> !line.isBlank() && !line.equals("..."))
         .toArray(String[]::new);

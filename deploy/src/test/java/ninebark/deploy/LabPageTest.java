@@ -7,7 +7,9 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +21,7 @@ import ninebark.erasure.durability.Availability;
 import ninebark.erasure.durability.Figures;
 import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.Nines;
+import ninebark.storagenode.file.Hardware;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -394,9 +397,17 @@ class LabPageTest {
       throws Exception {
     go("");
     assertThat(lab.text("summary")).contains("11.9 nines", "or 6.1 if each of 4 AZs");
-    try (var store =
-            TestStore.start(folder.resolve("data"), "durability: {assumed-afr-percent: 3}");
+    var disks = new ArrayList<Path>();
+    for (int at = 0; at < 16; at++) {
+      disks.add(Files.createDirectory(folder.resolve("d" + at)));
+      Files.writeString(disks.getLast().resolve(Hardware.DECLARATION), "name d" + at);
+    }
+    var yaml = "durability: {assumed-afr-percent: 3, goal-nines: {STANDARD: 6}}\ndisks: " + disks;
+    try (var store = TestStore.start(folder.resolve("data"), yaml);
         var console = new LabBrowser(BrowserPage.open(folder.resolve("console")))) {
+      Await.await(
+          Owner.TIMEOUT,
+          () -> store.pages().json("/durability/live").at("/assumed/indexCopies").asInt() == 3);
       console
           .page()
           .logIn(

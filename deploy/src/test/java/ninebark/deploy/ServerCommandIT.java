@@ -30,7 +30,7 @@ class ServerCommandIT {
       assertThat(store.output())
           .contains(StoreProcess.ACCESS_KEY)
           .doesNotContain(StoreProcess.SECRET_KEY)
-          .contains("RS(6,2) survives any 2 disks of 16; after a day")
+          .contains("RS(6,2) survives 2 damaged shards; after a day")
           .contains("aws s3");
       assertThat(store.log()).doesNotContain(StoreProcess.SECRET_KEY);
       assertThat(store.stop()).isZero();

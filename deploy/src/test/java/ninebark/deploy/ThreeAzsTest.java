@@ -63,6 +63,12 @@ class ThreeAzsTest {
       machines.configure("node-" + az, "cluster: {disk-count: %d}\n".formatted(az == 3 ? 3 : 5));
     }
     machines.found(founders);
+    for (var name : List.of("node-1", "node-2", "node-3")) {
+      machines.stop(name);
+      CountedDrivesTest.declare(folder.resolve(name), 5);
+      machines.start(name, Map.of());
+    }
+    awaitStatus(machines.store("gateway-1"), "4 of 4 +work.*13 disks on 13 physical drives");
     return machines.store("gateway-1");
   }
 
@@ -111,7 +117,7 @@ class ThreeAzsTest {
       s3.createBucket(r -> r.bucket("kept"));
       s3.putObject(r -> r.bucket("kept").key("a"), RequestBody.fromBytes(BODY));
       assertThat(awaitStatus(gateway, "nines against failing drives"))
-          .contains("RS(5,4)", "1 AZ and 1 disk");
+          .contains("RS(5,4)", "1 AZ and 1 drive");
       assertThat(
               CommandOutput.printed(
                   0, "durability", "--live", "--admin", HostPort.format(gateway.adminAddress())))

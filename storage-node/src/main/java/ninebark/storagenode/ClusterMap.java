@@ -49,6 +49,16 @@ public record ClusterMap(
     this(cluster, epoch, disks, groups, Set.of(), false, Set.of(), Map.of(), Optional.empty());
   }
 
+  /** Returns the tree of what fails together. A map without codes is that of a single server. */
+  public FailureDomains domains() {
+    return ((IndexedGroups) groups).domains(codes.isPresent());
+  }
+
+  /** Returns the tree without the retiring disks. */
+  public FailureDomains activeDomains() {
+    return domains().only(disk -> !disk.isRetiring());
+  }
+
   public Optional<DiskLocation> location(DiskId disk) {
     return ((IndexedGroups) groups).location(disk);
   }

@@ -26,6 +26,8 @@ final class IndexedGroups extends AbstractList<PlacementGroup> implements Random
   private volatile Map<DiskId, DiskLocation> locations = Map.of();
   private volatile Map<DiskId, List<PlacementGroup>> byDisk = Map.of();
 
+  private volatile Optional<FailureDomains> domains = Optional.empty();
+
   IndexedGroups(List<PlacementGroup> groups, List<DiskLocation> disks) {
     this.groups = List.copyOf(groups);
     this.disks = disks;
@@ -59,6 +61,14 @@ final class IndexedGroups extends AbstractList<PlacementGroup> implements Random
                   Collectors.toMap(DiskLocation::disk, Function.identity(), (first, _) -> first));
     }
     return Optional.ofNullable(locations.get(disk));
+  }
+
+  FailureDomains domains(boolean isCluster) {
+    if (domains.isEmpty()) {
+      domains =
+          Optional.of(isCluster ? FailureDomains.ofCluster(disks) : FailureDomains.ofServer(disks));
+    }
+    return domains.orElseThrow();
   }
 
   List<PlacementGroup> using(DiskId disk) {

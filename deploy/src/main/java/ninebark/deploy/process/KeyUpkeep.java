@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.admin.status.KeyStatus;
 import ninebark.deploy.admin.status.ShareReport;
 import ninebark.deploy.membership.Machine;
@@ -169,6 +170,20 @@ final class KeyUpkeep implements Worker.Owner, AutoCloseable {
         .flatMap(own -> own.machines().members(ProcessRole.STORAGE).stream())
         .filter(Machine::holdsKeys)
         .map(Machine::name)
+        .toList();
+  }
+
+  /** Returns a report for each machine with the root key; none if the key has a backup. */
+  List<ShareReport> holdersWithoutBackup() {
+    if (hasBackup()) {
+      return List.of();
+    }
+    var reports = status(Optional.empty(), List.of()).shares();
+    // A gateway without disks has no report, and only the file in its data folder.
+    return data.member()
+        .map(own -> own.machines().members().stream().filter(Machine::holdsKeys).map(Machine::name))
+        .orElseGet(() -> Stream.of(ownName()))
+        .map(name -> reports.getOrDefault(name, ShareReport.NONE))
         .toList();
   }
 

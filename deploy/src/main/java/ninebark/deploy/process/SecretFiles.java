@@ -25,6 +25,8 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
+import ninebark.storagenode.FailureDomains.PhysicalDrive;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
@@ -175,15 +177,13 @@ final class SecretFiles {
 
     var drives = new HashMap<UUID, String>();
     var exempt = new HashSet<UUID>();
-    var allDrives = new HashSet<String>();
+    var tree = FailureDomains.ofServer(now.sound.stream().filter(disk -> !isInside(disk)).toList());
     for (var disk : now.sound) {
-      if (holders.usable().contains(folder(disk))) {
-        allDrives.add(name(disk.drive()));
-      } else {
+      if (isInside(disk)) {
         exempt.add(disk.incarnation());
       }
       if (complete.contains(folder(disk))) {
-        drives.put(disk.incarnation(), name(disk.drive()));
+        drives.put(disk.incarnation(), tree.driveName(disk));
       }
     }
     report =
@@ -193,20 +193,13 @@ final class SecretFiles {
             key.map(SharedSecret.Verified::threshold).orElse(0),
             drives,
             exempt,
-            Optional.of(name(dataDrive))
-                .filter(drive -> allDrives.size() > 1 && allDrives.contains(drive)),
+            tree.driveBelow(dataDrive)
+                .filter(_ -> tree.drives().size() > 1)
+                .map(PhysicalDrive::name),
             faults.stream().findFirst());
     isComplete = faults.isEmpty() && complete.size() == holders.usable().size();
     verified = Optional.of(now);
     nextReading = Deadline.after(INTERVAL);
-  }
-
-  private static String name(Drive drive) {
-    try {
-      return Drives.physicalName(drive);
-    } catch (IOException gone) {
-      return drive.device();
-    }
   }
 
   private Optional<SharedSecret.Verified> attempt(

@@ -59,7 +59,7 @@ public final class StartupText {
           "  Older objects are moving from the data folder to the drives; 'ninebark status' shows"
               + " what is left.\n");
     }
-    text.append(store.nodes().isEmpty() ? devices(store) : nodes(store));
+    text.append(store.nodes().isEmpty() ? drives(store) : nodes(store));
     text.append("Upload a file:\n\n  ")
         .append("AWS_ACCESS_KEY_ID=")
         .append(credentials.accessKey())
@@ -107,13 +107,11 @@ public final class StartupText {
     return store.credentialsFile().toAbsolutePath().normalize();
   }
 
-  private static String devices(Store store) {
-    var devices = store.devices();
-    return (devices.size() == 1
-            ? "  All disks are on "
-                + devices.getFirst()
-                + ": damaged shards are repaired, but the loss of this device loses all data.\n"
-            : "  The disks are on " + devices.size() + " devices.\n")
+  private static String drives(Store store) {
+    var drives = store.domains().drives();
+    return (drives.size() == 1
+            ? "  All disks are on one drive: damaged shards are repaired, but the loss of this drive loses all data.\n"
+            : "  The disks are on " + drives.size() + " drives.\n")
         + "  Each acknowledged write is synced to disk.\n\n";
   }
 

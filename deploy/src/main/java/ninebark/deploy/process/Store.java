@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
 import ninebark.deploy.membership.MachineEndpoints;
@@ -26,6 +25,7 @@ import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.time.ProcessClock;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.wire.StorageNodes;
@@ -164,15 +164,12 @@ public final class Store implements ServerProcess {
   }
 
   List<String> guarantees() {
-    // Disks on one device fail together, which the calculation does not know.
-    boolean hasDrives = data.cluster().isPresent() || devices().size() > 1;
-    Optional<UnaryOperator<String>> durability =
-        hasDrives ? Optional.of(admin.durability.sentences()) : Optional.empty();
+    var durability = admin.durability.sentences();
     return ClusterPlan.sentences(
         data.map.get(),
         data.classes,
         data.server().isPresent(),
-        name -> durability.map(sentences -> sentences.apply(name)));
+        name -> Optional.of(durability.apply(name)));
   }
 
   boolean isDrainingDataFolder() {
@@ -224,8 +221,8 @@ public final class Store implements ServerProcess {
     return data.nodes();
   }
 
-  List<String> devices() {
-    return data.devices();
+  FailureDomains domains() {
+    return data.map.get().activeDomains();
   }
 
   /** Closes the gateway first, because its last requests still need everything else. */

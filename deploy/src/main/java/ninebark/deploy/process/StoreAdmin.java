@@ -297,6 +297,8 @@ final class StoreAdmin {
         config.scrub(),
         data.disks,
         this::indexCopies,
+        () -> keys.holdersWithoutBackup(),
+        () -> upkeep.map(MapUpkeep::status),
         config.snapshots().interval(),
         data.cluster().isPresent(),
         workers.reencodings::timeInUploadCode,
@@ -305,11 +307,10 @@ final class StoreAdmin {
   }
 
   /**
-   * Returns the number of disks that hold the index; 0 if it is on the only device, whose loss is
-   * not calculated.
+   * Returns the number of drives that hold the index; 0 if it is lost only together with all data.
    */
   private int indexCopies() {
-    if (data.server().isPresent() && data.devices().size() == 1) {
+    if (data.server().isPresent() && data.map.get().activeDomains().drives().size() == 1) {
       return 0;
     }
     return data.mirrors()

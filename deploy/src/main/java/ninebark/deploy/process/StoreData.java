@@ -243,13 +243,4 @@ final class StoreData {
   List<StorageNodes.NodeState> nodes() {
     return cluster().map(cluster -> cluster.nodes.states()).orElse(List.of());
   }
-
-  /** Returns the devices of the disks in this process. */
-  List<String> devices() {
-    return map.get().disks().stream()
-        .filter(location -> !location.isRetiring())
-        .map(location -> location.drive().device())
-        .distinct()
-        .toList();
-  }
 }

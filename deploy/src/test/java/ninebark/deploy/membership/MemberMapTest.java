@@ -66,7 +66,7 @@ class MemberMapTest {
   }
 
   private int survivedAzCount() {
-    return FaultTolerance.of(map.groups(longTermKind()), map.disks()).azs().survived();
+    return FaultTolerance.of(map.groups(longTermKind()), map.domains()).azs().survived();
   }
 
   @Test

@@ -485,7 +485,7 @@ final class World {
         "the data is spread over three AZs again",
         map ->
             map.shardMoves().isEmpty()
-                && FaultTolerance.of(map.groups(), map.disks()).azs().survived() > 0
+                && FaultTolerance.of(map.groups(), map.domains()).azs().survived() > 0
                 && !map.balancing());
     for (var node : destroyed) {
       await("a destroyed node is removed", RECOVERY, () -> insist("remove", node));

@@ -38,6 +38,7 @@ import ninebark.metadata.state.QueryEvaluator;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -70,6 +71,7 @@ import org.slf4j.event.Level;
 public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IndexMirrors.class);
   private static final int MIRROR_COUNT = 2;
+  private static final String OWN_DEVICE = "";
   private static final String FOLDER = "index-mirror";
   private static final String SET_FILE = "set";
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -85,6 +87,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
       Comparator.comparing(disk -> disk.disk().toString());
 
   private final Path home;
+  private final Drive homeDrive;
   private final RocksMemory memory;
   private volatile Supplier<List<DiskLocation>> disks;
   private volatile Predicate<Drive> isFast = _ -> false;
@@ -174,6 +177,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
 
   private IndexMirrors(Path home, List<DiskLocation> disks, RocksMemory memory) {
     this.home = home;
+    homeDrive = Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent());
     this.disks = () -> disks;
     this.memory = memory;
     set = newest(sets().values());
@@ -277,20 +281,17 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private Map<String, DiskLocation> devices() {
     var devices = new LinkedHashMap<String, DiskLocation>();
     var mirrored = set.disks();
-    var replica = Path.of(Drives.of(home).folder());
+    var replica = Path.of(homeDrive.folder());
+    var tree = FailureDomains.ofServer(disks.get());
     var sorted =
-        disks.get().stream()
+        tree.folders().stream()
             .sorted(
                 Comparator.comparing((DiskLocation disk) -> replica.startsWith(folder(disk)))
                     .thenComparing(disk -> !mirrored.contains(disk.disk()))
                     .thenComparing(BY_ID))
             .toList();
     for (var disk : sorted) {
-      try {
-        devices.putIfAbsent(Drives.physicalName(disk.drive()), disk);
-      } catch (IOException offline) {
-        LOG.debug("disk {} gets no index mirror", disk.disk(), offline);
-      }
+      devices.putIfAbsent(device(tree, disk), disk);
     }
     return devices;
   }
@@ -303,23 +304,25 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     return folder(disk).resolve(FOLDER);
   }
 
-  private String ownDevice() throws IOException {
-    return Drives.physicalName(
-        Drives.of(Files.exists(home) ? home : home.toAbsolutePath().getParent()));
+  /** Returns the name of a disk's physical drive, or {@link #OWN_DEVICE} if it has the replica. */
+  private String device(FailureDomains tree, DiskLocation disk) {
+    var drive = tree.drive(disk.disk());
+    return tree.driveBelow(homeDrive).equals(Optional.of(drive)) ? OWN_DEVICE : drive.name();
   }
 
   /** Returns the newest readable set of each device. */
   private Map<String, MirrorSet> sets() {
     var found = new HashMap<String, MirrorSet>();
-    for (var disk : disks.get()) {
+    var tree = FailureDomains.ofServer(disks.get());
+    for (var disk : tree.folders()) {
       try {
-        addSet(found, Drives.physicalName(disk.drive()), mirrorFolder(disk).resolve(SET_FILE));
+        addSet(found, device(tree, disk), mirrorFolder(disk).resolve(SET_FILE));
       } catch (IOException missing) {
         LOG.debug("disk {} has no set of index mirrors", disk.disk(), missing);
       }
     }
     try {
-      addSet(found, ownDevice(), ownSetCopy());
+      addSet(found, OWN_DEVICE, ownSetCopy());
     } catch (IOException missing) {
       LOG.debug("{} cannot be read", ownSetCopy(), missing);
     }
@@ -499,8 +502,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private boolean sharesDevice(DiskLocation disk) throws IOException {
-    return Drives.physicalName(disk.drive()).equals(ownDevice());
+  private boolean sharesDevice(DiskLocation disk) {
+    // The disk may have gone offline since it was chosen.
+    var all = Stream.concat(disks.get().stream(), Stream.of(disk)).distinct().toList();
+    return device(FailureDomains.ofServer(all), disk).equals(OWN_DEVICE);
   }
 
   /** Returns the folder where a restored replica is built. */
@@ -670,7 +675,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     loop.orElseThrow().start();
     homeCheck.orElseThrow().start();
     var others = devices();
-    others.remove(ownDevice());
+    others.remove(OWN_DEVICE);
     otherDeviceCount = others.size();
     long deadline = System.nanoTime() + FIRST_MIRROR_TIMEOUT.toNanos();
     while (!others.isEmpty() && disks().isEmpty() && System.nanoTime() - deadline < 0) {
@@ -793,8 +798,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
    */
   private void publishSet() throws IOException {
     var devices = devices();
-    var own = ownDevice();
-    int count = devices.size() + (devices.containsKey(own) ? 0 : 1);
+
+    int count = devices.size() + (devices.containsKey(OWN_DEVICE) ? 0 : 1);
     if (count == 1 && mirrors.isEmpty() && set.equals(MirrorSet.NONE)) {
       return;
     }
@@ -880,10 +885,10 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private Duration maintain(MirroredRows rows) throws IOException {
     storeSetEverywhere();
     var devices = devices();
-    var own = Optional.ofNullable(devices.remove(ownDevice()));
+    var own = Optional.ofNullable(devices.remove(OWN_DEVICE));
     int otherCount = devices.size();
     if (own.isPresent() && needsOwnMirror(otherCount > 0)) {
-      devices.put(ownDevice(), own.get());
+      devices.put(OWN_DEVICE, own.get());
     }
     var usable = devices.values().stream().map(DiskLocation::disk).toList();
     for (var mirror : mirrors) {

@@ -6,7 +6,8 @@ package ninebark.storagenode.file;
  * @param folder the disk's folder as seen by the process that serves it; empty if unknown
  * @param mountPoint the mount point of the folder's file system
  * @param device the file system's device, such as {@code /dev/sdb1}
- * @param serial the drive's serial number; empty if the system does not provide it
+ * @param serial the physical drives below the device, as the text of {@link Hardware}. That is
+ *     usually one serial number
  * @param capacityBytes the size of the file system, to two digits; 0 if unknown
  */
 public record Drive(
@@ -34,9 +35,10 @@ public record Drive(
     if (folder.isEmpty()) {
       return "an unknown folder";
     }
+    var numbers = String.join(" + ", Hardware.of(this).serialNumbers());
     return folder
         + (device.isEmpty()
             ? ""
-            : " (" + device + (serial.isEmpty() ? "" : ", serial " + serial) + ")");
+            : " (" + device + (numbers.isEmpty() ? "" : ", serial " + numbers) + ")");
   }
 }

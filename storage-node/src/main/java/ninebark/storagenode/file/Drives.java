@@ -3,7 +3,6 @@ package ninebark.storagenode.file;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,7 +11,8 @@ import java.util.regex.Pattern;
 
 /**
  * Finds the drive of a folder from {@code /proc}, {@code /sys} and udev's database (proc(5),
- * section mountinfo). On other systems than Linux only the folder is known.
+ * section mountinfo). On other systems than Linux only the folder and the number of its file system
+ * are known.
  */
 public final class Drives {
   private static final Pattern ESCAPED = Pattern.compile("\\\\([0-7]{3})");
@@ -41,19 +41,13 @@ public final class Drives {
         capacityBytes);
   }
 
-  /**
-   * Returns a name that is equal for folders which fail together: the drive's serial number, or the
-   * number of the file system if it has none.
-   */
-  public static String physicalName(Drive drive) throws IOException {
-    return drive.serial().isEmpty()
-        ? "file system " + Files.getAttribute(Path.of(drive.folder()), "unix:dev")
-        : drive.serial();
-  }
-
   /** Returns the mounts of this process, later ones last; none on other systems than Linux. */
   public static List<Mount> mounts() throws IOException {
-    var table = Path.of("/proc/self/mountinfo");
+    return new Drives(Path.of("/")).readMounts();
+  }
+
+  private List<Mount> readMounts() throws IOException {
+    var table = system.resolve("proc/self/mountinfo");
     return Files.exists(table)
         ? Files.readAllLines(table).stream().flatMap(line -> Mount.parse(line).stream()).toList()
         : List.of();
@@ -64,14 +58,19 @@ public final class Drives {
    *
    * @param root the folder of the device that is mounted
    */
-  public record Mount(String number, String root, String mountPoint, String device) {
+  public record Mount(String number, String root, String mountPoint, String device, String type) {
     static Optional<Mount> parse(String line) {
       var fields = line.split(" ");
       int separator = List.of(fields).indexOf("-");
       return separator < 5 || fields.length < separator + 3
           ? Optional.empty()
           : Optional.of(
-              new Mount(fields[2], text(fields[3]), text(fields[4]), text(fields[separator + 2])));
+              new Mount(
+                  fields[2],
+                  text(fields[3]),
+                  text(fields[4]),
+                  text(fields[separator + 2]),
+                  fields[separator + 1]));
     }
 
     private static String text(String escaped) {
@@ -91,51 +90,49 @@ public final class Drives {
       // The data folder may contain a symbolic link to the disk's folder.
       var real = Files.exists(folder) ? folder.toRealPath() : Path.of(name);
       name = real.toString();
-      Optional<Mount> found = Optional.empty();
-      for (var line : Files.readAllLines(system.resolve("proc/self/mountinfo"))) {
-        var mount = Mount.parse(line);
-        // If two file systems are mounted at the same place, the later one hides the earlier.
-        if (mount.isPresent()
-            && real.startsWith(mount.get().mountPoint)
-            && (found.isEmpty()
-                || mount.get().mountPoint.length() >= found.get().mountPoint.length())) {
-          found = mount;
-        }
-      }
-      return found.isPresent()
-          ? new Drive(name, found.get().mountPoint, found.get().device, serial(found.get().number))
-          : new Drive(name, "", "", "");
+      var mounts = readMounts();
+      var mount = mountOf(real, mounts);
+      var hardware =
+          mount.isPresent()
+              ? below(mount.get(), mounts)
+              : Hardware.of(
+                  "filesystem:" + Files.getAttribute(real, "unix:dev"), Hardware.Basis.ASSUMED);
+      var top = mount.map(found -> Path.of(found.mountPoint)).orElse(real);
+      return new Drive(
+          name,
+          mount.map(Mount::mountPoint).orElse(""),
+          mount.map(Mount::device).orElse(""),
+          declared(hardware, real, top).format());
     } catch (IOException | RuntimeException _) {
       return new Drive(name, "", "", "");
     }
   }
 
-  private String serial(String number) {
+  /** If two file systems are mounted at the same place, the later one hides the earlier. */
+  private static Optional<Mount> mountOf(Path file, List<Mount> mounts) {
+    return mounts.stream()
+        .filter(mount -> file.startsWith(mount.mountPoint))
+        .reduce((one, later) -> later.mountPoint.length() >= one.mountPoint.length() ? later : one);
+  }
+
+  private Hardware below(Mount mount, List<Mount> mounts) {
+    // A loop device may be mounted over the folder of its own backing file.
+    var others = mounts.stream().filter(other -> !other.number.equals(mount.number)).toList();
+    return new BlockDevices(
+            system, file -> mountOf(file, others).map(outer -> below(outer, others)))
+        .below(mount);
+  }
+
+  /** Applies the nearest declaration between a folder and its mount point. */
+  private static Hardware declared(Hardware found, Path folder, Path mountPoint) {
+    var file = folder.resolve(Hardware.DECLARATION);
+    if (!Files.exists(file)) {
+      return folder.equals(mountPoint) ? found : declared(found, folder.getParent(), mountPoint);
+    }
     try {
-      var block = system.resolve("sys/dev/block").resolve(number);
-      if (!Files.exists(block)) {
-        return "";
-      }
-      var device = block.toRealPath();
-      if (Files.exists(device.resolve("partition"))) {
-        device = device.getParent();
-      }
-      for (var file : List.of("serial", "device/serial")) {
-        if (Files.isReadable(device.resolve(file))) {
-          return Files.readString(device.resolve(file)).strip();
-        }
-      }
-      var whole = Files.readString(device.resolve("dev")).strip();
-      var udev = system.resolve("run/udev/data").resolve("b" + whole);
-      return Files.isReadable(udev)
-          ? Files.readAllLines(udev, StandardCharsets.ISO_8859_1).stream()
-              .filter(line -> line.startsWith("E:ID_SERIAL_SHORT="))
-              .map(line -> line.substring(line.indexOf('=') + 1))
-              .findFirst()
-              .orElse("")
-          : "";
+      return found.declared(Files.readAllLines(file));
     } catch (IOException _) {
-      return "";
+      return found.misdeclared();
     }
   }
 }

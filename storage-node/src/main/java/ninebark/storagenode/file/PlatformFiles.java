@@ -5,8 +5,7 @@ import java.util.regex.Pattern;
 
 /**
  * Recognizes the files and folders that file systems, NAS systems, desktops, Git and Java put into
- * folders by themselves. A folder with nothing else counts as empty. The store never reads or
- * changes them.
+ * folders by themselves. A folder with nothing else counts as empty. The store never changes them.
  */
 public final class PlatformFiles {
   private static final Pattern NAMES =
@@ -25,6 +24,8 @@ public final class PlatformFiles {
               "System Volume Information|\\$RECYCLE\\.BIN|Thumbs\\.db|desktop\\.ini|\\.Trash-\\d+",
               // The counters of each running JVM in /tmp, which tests often name as their volume
               "hsperfdata_.+",
+              // The owner may describe a drive before the store uses it
+              Pattern.quote(Hardware.DECLARATION),
               // Files that keep an empty folder in a repository
               "\\.gitkeep|\\.keep|\\.gitignore|\\.empty|\\.placeholder"));
 

@@ -206,7 +206,7 @@ public final class ClusterMapChange {
   }
 
   private static Optional<String> checkMoves(ClusterMap before, ClusterMap after) {
-    Map<Scheme, Integer> leastNodes = new HashMap<>();
+    Map<Scheme, GroupSpread> leastSpread = new HashMap<>();
     for (var newGroup : after.groups()) {
       if (newGroup.moving().isEmpty() || isUnchanged(before, newGroup)) {
         continue;
@@ -216,7 +216,8 @@ public final class ClusterMapChange {
       var now = GroupSpread.of(after, newGroup);
       if (!now.isAsGoodAs(was)
           && !now.mayFollow(
-              was, leastNodes.computeIfAbsent(newGroup.scheme(), one -> leastNodes(before, one)))) {
+              was,
+              leastSpread.computeIfAbsent(newGroup.scheme(), one -> leastSpread(before, one)))) {
         return Optional.of(
             "%s would tolerate fewer failures: after its move, %s %s"
                 .formatted(
@@ -228,12 +229,12 @@ public final class ClusterMapChange {
     return Optional.empty();
   }
 
-  /** Returns the number of nodes that the weakest group of a scheme survives. */
-  static int leastNodes(ClusterMap map, Scheme scheme) {
+  /** Returns the worst value of each measure among the groups of a scheme. */
+  static GroupSpread leastSpread(ClusterMap map, Scheme scheme) {
     return map.groups(StripeKind.of(scheme)).stream()
-        .mapToInt(group -> GroupSpread.of(map, group).nodes())
-        .min()
-        .orElse(0);
+        .map(group -> GroupSpread.of(map, group))
+        .reduce(GroupSpread::worst)
+        .orElse(new GroupSpread(0, 0, 0, 0, 0, 0));
   }
 
   /** New groups must tolerate what the other groups of their scheme do. */
@@ -278,6 +279,6 @@ public final class ClusterMapChange {
                   possibleGroups.add(
                       group.withoutMove().withMove(move.shard(), move.from()).withoutMove()));
     }
-    return FaultTolerance.of(possibleGroups, map.disks());
+    return FaultTolerance.of(possibleGroups, map.domains());
   }
 }

@@ -13,15 +13,16 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 
 /**
  * The number of positions on each disk while a change is planned, with the disks that may take more
  * in the order of their load.
  *
- * <p>Two disks of the same node are equally good for the fault tolerance of a group, and so are two
- * nodes of an AZ that hold none of its shards. So a planner needs to examine only a few {@link
- * #candidates} of each AZ, however many disks the cluster has.
+ * <p>Two unused drives of the same node are equally good for the fault tolerance of a group, and so
+ * are two nodes of an AZ that hold none of its shards. So a planner needs to examine only a few
+ * {@link #candidates} of each AZ, however many disks the cluster has.
  *
  * <p>Threads: one.
  */
@@ -33,6 +34,7 @@ final class DiskLoads {
     }
   }
 
+  private final FailureDomains domains;
   private final Map<DiskId, Integer> positions = new HashMap<>();
   private final Map<Pool, TreeSet<DiskLocation>> targets = new LinkedHashMap<>();
   private final Comparator<DiskLocation> order =
@@ -42,7 +44,8 @@ final class DiskLoads {
    * @param groups the groups whose positions count as load
    * @param targets the disks that may take further positions
    */
-  DiskLoads(Collection<PlacementGroup> groups, List<DiskLocation> targets) {
+  DiskLoads(FailureDomains domains, Collection<PlacementGroup> groups, List<DiskLocation> targets) {
+    this.domains = domains;
     for (var group : groups) {
       group.disks().forEach(disk -> positions.merge(disk, 1, Integer::sum));
     }
@@ -105,10 +108,10 @@ final class DiskLoads {
       Predicate<Optional<String>> deviceClasses,
       Predicate<DiskId> allowed) {
     var usedNodes = new HashSet<String>();
-    var usedDisks = new HashSet<DiskId>();
+    var usedDrives = new HashSet<String>();
     for (var member : members) {
       usedNodes.add(member.node());
-      usedDisks.add(member.disk());
+      usedDrives.add(domains.driveName(member));
     }
     var found = new ArrayList<DiskLocation>();
     for (var pool : targets.entrySet()) {
@@ -119,12 +122,15 @@ final class DiskLoads {
       for (var disk : pool.getValue()) {
         if (!offeredNodes.contains(disk.node()) && allowed.test(disk.disk())) {
           found.add(disk);
+          if (usedDrives.contains(domains.driveName(disk))
+              && (members.contains(disk) || domains.machine(disk.disk()).drives().size() > 1)) {
+            // A more loaded disk of this node may spread the group better.
+            continue;
+          }
           if (!usedNodes.contains(disk.node())) {
             break;
           }
-          if (!usedDisks.contains(disk.disk())) {
-            offeredNodes.add(disk.node());
-          }
+          offeredNodes.add(disk.node());
         }
       }
     }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 
 /**
@@ -19,9 +20,16 @@ import ninebark.storagenode.PlacementGroup;
  *
  * @param spareShards the disks that may fail in addition to any one AZ; negative if the loss of an
  *     AZ is fatal
+ * @param drives the number of physical drives of which any may fail together
+ * @param spareDrives the physical drives that may fail in addition to any one AZ
  */
 public record FaultTolerance(
-    DomainTolerance disks, DomainTolerance nodes, DomainTolerance azs, int spareShards) {
+    DomainTolerance disks,
+    DomainTolerance nodes,
+    DomainTolerance azs,
+    int spareShards,
+    int drives,
+    int spareDrives) {
   /**
    * The tolerated failures of one kind of failure domain: disks, nodes or AZs.
    *
@@ -36,16 +44,18 @@ public record FaultTolerance(
   /**
    * @param topology the locations of all disks of the groups
    */
-  public static FaultTolerance of(List<PlacementGroup> groups, List<DiskLocation> topology) {
+  public static FaultTolerance of(List<PlacementGroup> groups, FailureDomains topology) {
     if (groups.isEmpty()) {
       throw new IllegalArgumentException("placement groups: found none, expected at least one");
     }
     Map<DiskId, DiskLocation> locations = new HashMap<>();
-    topology.forEach(location -> locations.put(location.disk(), location));
+    topology.folders().forEach(location -> locations.put(location.disk(), location));
     var disks = new ArrayList<DomainTolerance>();
     var nodes = new ArrayList<DomainTolerance>();
     var azs = new ArrayList<DomainTolerance>();
     int spareShards = Integer.MAX_VALUE;
+    int drives = Integer.MAX_VALUE;
+    int spareDrives = Integer.MAX_VALUE;
     for (var group : groups) {
       var places = group.disks().stream().map(locations::get).toList();
       int tolerable = group.scheme().m();
@@ -57,8 +67,19 @@ public record FaultTolerance(
       var perAz = ShardCounts.of(places, DiskLocation::az);
       azs.add(tolerance(perAz, tolerable));
       spareShards = Math.min(spareShards, tolerable - perAz.inFullest(1));
+      if (topology.hasSharedDrives()) {
+        var spread = StripeSpread.complete(group, topology);
+        drives = Math.min(drives, spread.survivedDrives());
+        for (var az : spread.azs()) {
+          spareDrives = Math.min(spareDrives, spread.without(az).survivedDrives());
+        }
+      } else {
+        drives = Math.min(drives, tolerable);
+        spareDrives = spareShards;
+      }
     }
-    return new FaultTolerance(worst(disks), worst(nodes), worst(azs), spareShards);
+    return new FaultTolerance(
+        worst(disks), worst(nodes), worst(azs), spareShards, drives, spareDrives);
   }
 
   /** Returns the tolerance of one group: the domains with the most shards fail first. */
@@ -90,18 +111,16 @@ public record FaultTolerance(
     return Optional.empty();
   }
 
-  /** Describes the tolerated failures of disks, for operators of a single server. */
-  public String descriptionOfDisks() {
-    return disks.survived > 0
-        ? "survives any " + count(disks.survived, "disk")
-        : "survives no failure";
+  /** Describes the tolerated failures of drives, for operators of a single server. */
+  public String descriptionOfDrives() {
+    return drives > 0 ? "survives any " + count(drives, "drive") : "survives no failed drive";
   }
 
   /** Describes the tolerated failures and the smallest fatal one, for operators. */
   public String description() {
     List<String> survived = new ArrayList<>();
-    if (disks.survived > 0) {
-      survived.add("any " + count(disks.survived, "disk"));
+    if (drives > 0) {
+      survived.add("any " + count(drives, "drive"));
     }
     if (nodes.survived > 0) {
       survived.add(count(nodes.survived, "node"));
@@ -109,7 +128,9 @@ public record FaultTolerance(
     if (azs.survived > 0) {
       survived.add(
           count(azs.survived, "AZ")
-              + (azs.survived == 1 && spareShards > 0 ? " and " + count(spareShards, "disk") : ""));
+              + (azs.survived == 1 && spareDrives > 0
+                  ? " and " + count(spareDrives, "drive")
+                  : ""));
     }
     var text =
         survived.isEmpty() ? "survives no failure" : "survives " + String.join(", or ", survived);

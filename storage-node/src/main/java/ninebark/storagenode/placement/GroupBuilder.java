@@ -4,14 +4,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 
@@ -32,18 +35,27 @@ final class GroupBuilder {
   /** The disks of a large cluster that are compared for each position of a group. */
   private static final int CANDIDATES_PER_POSITION = 3;
 
+  /** The further attempts to spread a group over the shared drives of a single server. */
+  private static final int ATTEMPTS = 32;
+
+  private static final Comparator<Disk> BY_DRIVE =
+      Comparator.comparingInt(disk -> disk.drive.chosen);
+
   private static final Comparator<Disk> BY_LOAD = Comparator.comparingDouble(Disk::load);
 
   private static final Comparator<Disk> WAITING_ORDER =
       BY_LOAD.thenComparingInt(disk -> disk.turn).thenComparing(disk -> disk.place.disk().value());
 
   private static final Comparator<Disk> BEST_FIRST =
-      BY_LOAD
+      BY_DRIVE
+          .thenComparing(BY_LOAD)
           .thenComparingInt(disk -> disk.rack.chosen)
           .thenComparingLong(disk -> disk.overlap)
           .thenComparingInt(disk -> disk.tieBreaker);
 
-  /** An AZ, a rack or a node, with the shards that it has of the group that is being built. */
+  /**
+   * An AZ, a rack, a node or a drive, with the shards that it has of the group that is being built.
+   */
   private static final class Domain {
     int chosen;
   }
@@ -53,6 +65,7 @@ final class GroupBuilder {
     final Domain az;
     final Domain rack;
     final Domain node;
+    final Domain drive;
     final List<List<Disk>> groups = new ArrayList<>();
 
     /** The place among equally loaded disks of a large cluster. */
@@ -67,11 +80,12 @@ final class GroupBuilder {
     /** The groups that the disk shares with one chosen disk, while they are counted. */
     int shared;
 
-    Disk(DiskLocation place, Domain az, Domain rack, Domain node) {
+    Disk(DiskLocation place, Domain az, Domain rack, Domain node, Domain drive) {
       this.place = place;
       this.az = az;
       this.rack = rack;
       this.node = node;
+      this.drive = drive;
     }
 
     double load() {
@@ -86,6 +100,7 @@ final class GroupBuilder {
   private final Map<String, TreeSet<Disk>> waiting = new TreeMap<>();
 
   private final Map<String, Map<String, Integer>> disksByAzAndNode = new HashMap<>();
+  private final FailureDomains topology;
   private final Scheme scheme;
   private final Random random;
   private final int azCap;
@@ -96,10 +111,11 @@ final class GroupBuilder {
   private final int nodeCap;
   private long comparisonCount;
 
-  GroupBuilder(List<DiskLocation> topology, Scheme scheme, long seed) {
+  GroupBuilder(FailureDomains topology, Scheme scheme, long seed) {
+    this.topology = topology;
     this.scheme = scheme;
     random = new Random(seed);
-    var sorted = new ArrayList<>(topology);
+    var sorted = new ArrayList<>(topology.folders());
     sorted.sort(Comparator.comparing(location -> location.disk().value()));
     Map<List<String>, Domain> domains = new HashMap<>();
     for (var place : sorted) {
@@ -108,8 +124,9 @@ final class GroupBuilder {
               place,
               domains.computeIfAbsent(List.of(place.az()), _ -> new Domain()),
               domains.computeIfAbsent(List.of(place.az(), "rack", place.rack()), _ -> new Domain()),
+              domains.computeIfAbsent(List.of(place.az(), "node", place.node()), _ -> new Domain()),
               domains.computeIfAbsent(
-                  List.of(place.az(), "node", place.node()), _ -> new Domain()));
+                  List.of("drive", topology.driveName(place)), _ -> new Domain()));
       disks.add(disk);
       byId.put(place.disk(), disk);
       disksByAzAndNode
@@ -205,19 +222,46 @@ final class GroupBuilder {
             .toList();
     for (var queue : queues) {
       Map<Domain, Integer> perNode = new HashMap<>();
+      Map<Domain, Integer> drivesPerNode = new HashMap<>();
+      Set<Domain> drives = new HashSet<>();
       int wanted = found.size() + CANDIDATES_PER_POSITION * azCap;
       for (var each = queue.iterator(); each.hasNext() && found.size() < wanted; ) {
         var disk = each.next();
         comparisonCount++;
-        if (perNode.merge(disk.node, 1, Integer::sum) <= nodeCap) {
+        boolean isFurtherDrive =
+            drives.add(disk.drive) && drivesPerNode.merge(disk.node, 1, Integer::sum) <= nodeCap;
+        if (perNode.merge(disk.node, 1, Integer::sum) <= nodeCap || isFurtherDrive) {
           found.add(disk);
+          wanted += isFurtherDrive ? 0 : 1;
         }
       }
     }
     return found;
   }
 
+  /**
+   * A drive of a single server can have folders in several of its nominal AZs. An early choice may
+   * then leave only drives that have a shard already, so other orders are tried.
+   */
   private List<Disk> chooseGroup() {
+    var best = chooseGroup(BEST_FIRST);
+    if (topology.isSingleServer()
+        && topology.hasSharedDrives()
+        && !topology.dividesSingleDrives()) {
+      for (int attempt = 0; attempt < ATTEMPTS && sharedPairs(best) > 0; attempt++) {
+        var other = chooseGroup(BY_DRIVE.thenComparingInt(disk -> disk.tieBreaker));
+        best = sharedPairs(other) < sharedPairs(best) ? other : best;
+      }
+    }
+    return best;
+  }
+
+  private int sharedPairs(List<Disk> group) {
+    return ShardCounts.of(group.stream().map(disk -> disk.place).toList(), topology::driveName)
+        .pairs();
+  }
+
+  private List<Disk> chooseGroup(Comparator<Disk> order) {
     var candidates = candidates();
     for (var disk : candidates) {
       disk.tieBreaker = random.nextInt();
@@ -225,6 +269,7 @@ final class GroupBuilder {
       disk.az.chosen = 0;
       disk.rack.chosen = 0;
       disk.node.chosen = 0;
+      disk.drive.chosen = 0;
     }
     List<Disk> chosen = new ArrayList<>();
     int azsAtCap = 0;
@@ -234,12 +279,13 @@ final class GroupBuilder {
       var best =
           candidates.stream()
               .filter(disk -> disk.az.chosen < mostInAz && disk.node.chosen < nodeCap)
-              .min(BEST_FIRST)
+              .min(order)
               .orElseThrow();
       candidates.remove(best);
       chosen.add(best);
       best.rack.chosen++;
       best.node.chosen++;
+      best.drive.chosen++;
       best.az.chosen++;
       azsAtCap += best.az.chosen == azCap ? 1 : 0;
       addOverlap(best);

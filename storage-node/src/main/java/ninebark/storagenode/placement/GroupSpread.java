@@ -9,8 +9,8 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 
 /**
- * The spread of one placement group over AZs and nodes. Planners compare groups by it, and its cost
- * does not depend on the size of the cluster.
+ * The spread of one placement group over AZs, nodes and physical drives. Planners compare groups by
+ * it, and its cost does not depend on the size of the cluster.
  *
  * <p>The excess measures the way to a goal that takes several moves. For example, RS(7,5) with six
  * shards in each of two AZs has an excess of two. After one move to a third AZ it still survives no
@@ -21,8 +21,10 @@ import ninebark.storagenode.PlacementGroup;
  * @param spareExcess the same for an AZ and one more disk; 0 unless the map {@linkplain
  *     ClusterMap#keepsSpare asks for that}
  * @param nodes the number of nodes of which any may fail together
+ * @param drives the same for physical drives
+ * @param sharedPairs the pairs of shards that share a drive although their machine has several
  */
-record GroupSpread(int azs, int azExcess, int spareExcess, int nodes) {
+record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives, int sharedPairs) {
   /** Sorts the better spread over AZs last. */
   private static final Comparator<GroupSpread> BY_AZS =
       Comparator.comparingInt(GroupSpread::azs)
@@ -30,7 +32,11 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes) {
           .thenComparingInt(one -> -one.spareExcess);
 
   /** Sorts the better spread last. AZs matter more than nodes. */
-  static final Comparator<GroupSpread> BY_SURVIVAL = BY_AZS.thenComparingInt(GroupSpread::nodes);
+  static final Comparator<GroupSpread> BY_SURVIVAL =
+      BY_AZS
+          .thenComparingInt(GroupSpread::nodes)
+          .thenComparingInt(GroupSpread::drives)
+          .thenComparingInt(one -> -one.sharedPairs);
 
   /** Returns the spread of a group. The shards of a moving position may be on either disk. */
   static GroupSpread of(ClusterMap map, PlacementGroup group) {
@@ -58,12 +64,23 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes) {
   }
 
   private static GroupSpread of(ClusterMap map, List<DiskLocation> places, int parityShards) {
+    var tree = map.domains();
+    int drives = parityShards;
+    int sharedPairs = 0;
+    if (tree.hasSharedDrives()) {
+      drives = ShardCounts.of(places, tree::driveName).survived(parityShards);
+      var withChoice =
+          places.stream().filter(place -> tree.machine(place.disk()).drives().size() > 1).toList();
+      sharedPairs = withChoice.isEmpty() ? 0 : ShardCounts.of(withChoice, tree::driveName).pairs();
+    }
     var perAz = ShardCounts.of(places, DiskLocation::az);
     return new GroupSpread(
         perAz.survived(parityShards),
         perAz.excess(parityShards),
         map.keepsSpare() ? perAz.excess(parityShards - 1) : 0,
-        ShardCounts.of(places, DiskLocation::node).survived(parityShards));
+        ShardCounts.of(places, DiskLocation::node).survived(parityShards),
+        drives,
+        sharedPairs);
   }
 
   /** Returns the worse value of each measure. */
@@ -72,7 +89,9 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes) {
         Math.min(azs, other.azs),
         Math.max(azExcess, other.azExcess),
         Math.max(spareExcess, other.spareExcess),
-        Math.min(nodes, other.nodes));
+        Math.min(nodes, other.nodes),
+        Math.min(drives, other.drives),
+        Math.max(sharedPairs, other.sharedPairs));
   }
 
   boolean isWorseOverAzsThan(GroupSpread other) {
@@ -88,12 +107,13 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes) {
    * Returns true if a move may give a group this spread. The group must survive as many AZs as
    * before and keep its spare shard.
    *
-   * @param leastNodes the nodes that the weakest group of the scheme survives, which is all that
-   *     the scheme promises
+   * @param least the nodes and drives that the weakest group of the scheme survives, which is all
+   *     that the scheme promises
    */
-  boolean mayFollow(GroupSpread before, int leastNodes) {
+  boolean mayFollow(GroupSpread before, GroupSpread least) {
     return azs >= before.azs
         && (spareExcess == 0 || before.spareExcess > 0)
-        && nodes >= Math.min(before.nodes, leastNodes);
+        && nodes >= Math.min(before.nodes, least.nodes)
+        && drives >= Math.min(before.drives, least.drives);
   }
 }

@@ -19,6 +19,7 @@ import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
@@ -164,6 +165,7 @@ public final class HandoffDisks {
   private static final class Assignment {
     private final Map<DiskId, DiskLocation> places = new HashMap<>();
     private final DiskLoads loads;
+    private final FailureDomains domains;
     private final Predicate<DiskId> usable;
     private final Predicate<DiskId> offline;
 
@@ -174,6 +176,7 @@ public final class HandoffDisks {
         Predicate<DiskId> offline) {
       this.usable = usable;
       this.offline = offline;
+      domains = map.domains();
       map.disks().forEach(location -> places.put(location.disk(), location));
       // Drives of a class without data are left to the index, which handoff shards could crowd out.
       var withData =
@@ -188,7 +191,7 @@ public final class HandoffDisks {
                   location ->
                       usable.test(location.disk()) && Relocation.isAssignable(map, location.disk()))
               .toList();
-      loads = new DiskLoads(groups, candidates);
+      loads = new DiskLoads(domains, groups, candidates);
       for (var group : groups) {
         group.handoffDisks().values().forEach(disk -> loads.add(places.get(disk), 1));
       }
@@ -216,8 +219,8 @@ public final class HandoffDisks {
     }
 
     /**
-     * Returns the disk whose AZ and node hold the fewest shards of the group, if possible of the
-     * same device class. Among equal disks, returns the least loaded one. No disk may ever hold
+     * Returns the disk whose AZ, node and drive hold the fewest shards of the group, if possible of
+     * the same device class. Among equal disks, returns the least loaded one. No disk may ever hold
      * more shards of a stripe than the stripe can lose.
      */
     private Optional<DiskLocation> bestCandidate(
@@ -237,6 +240,7 @@ public final class HandoffDisks {
                   .thenComparing(location -> !location.deviceClass().equals(offline.deviceClass()))
                   .thenComparingLong(location -> count(targets, location, DiskLocation::az))
                   .thenComparingLong(location -> count(targets, location, DiskLocation::node))
+                  .thenComparingLong(location -> count(targets, location, domains::driveName))
                   .thenComparing(loads.order()));
     }
 

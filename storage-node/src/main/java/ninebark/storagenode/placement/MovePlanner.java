@@ -39,7 +39,7 @@ final class MovePlanner {
   private final List<DiskLocation> targets;
   private final Map<GroupId, PlacementGroup> groups = new LinkedHashMap<>();
   private final Map<Scheme, DiskLoads> loads = new HashMap<>();
-  private final Map<Scheme, Integer> leastNodes = new HashMap<>();
+  private final Map<Scheme, GroupSpread> leastSpread = new HashMap<>();
 
   /** Empty while moves are planned as if every disk had room. */
   private Optional<DiskRoom> room = Optional.empty();
@@ -108,6 +108,7 @@ final class MovePlanner {
         var now = spreads.get(at);
         if (now.azs() < possible.azs()
             || (now.spareExcess() > 0 && possible.spareExcess() == 0)
+            || (now.sharedPairs() > 0 && now.drives() < possible.drives())
             || (now.azs() == best.azs() && now.nodes() < best.nodes())) {
           weak.put(peers.get(at).id(), now);
         }
@@ -126,7 +127,8 @@ final class MovePlanner {
   /** Returns the spread that a new group like the given one would get. */
   private Optional<GroupSpread> possibleSpread(PlacementGroup like) {
     var disks = Relocation.suitableDisks(map, map.disks(), like);
-    return Placement.place(disks, like.scheme(), 1, 0, 0, Placement.Demand.NOTHING)
+    return Placement.place(
+                map.domains().with(disks), like.scheme(), 1, 0, 0, Placement.Demand.NOTHING)
             instanceof Placement.Result.Placed(var placed, _)
         ? Optional.of(GroupSpread.of(map, placed.getFirst()))
         : Optional.empty();
@@ -214,8 +216,8 @@ final class MovePlanner {
   private boolean mayFollow(Target target, GroupSpread now) {
     return target.spread.mayFollow(
         now,
-        leastNodes.computeIfAbsent(
-            target.group.scheme(), scheme -> ClusterMapChange.leastNodes(map, scheme)));
+        leastSpread.computeIfAbsent(
+            target.group.scheme(), scheme -> ClusterMapChange.leastSpread(map, scheme)));
   }
 
   /** Returns the disks worth examining. A group stays on the device class of its disks. */
@@ -240,7 +242,7 @@ final class MovePlanner {
 
   private DiskLoads loads(Scheme scheme) {
     return loads.computeIfAbsent(
-        scheme, _ -> new DiskLoads(map.groups(StripeKind.of(scheme)), targets));
+        scheme, _ -> new DiskLoads(map.domains(), map.groups(StripeKind.of(scheme)), targets));
   }
 
   private void begin(Target target) {

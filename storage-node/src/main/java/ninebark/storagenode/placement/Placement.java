@@ -3,6 +3,7 @@ package ninebark.storagenode.placement;
 import java.util.List;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 
 /**
@@ -10,9 +11,10 @@ import ninebark.storagenode.PlacementGroup;
  *
  * <p>No two shards of a group share a disk. An AZ holds at most {@code ceil(n / AZs)} shards, and
  * no more AZs than necessary hold that many: 14 shards are spread over four AZs as 4, 4, 3, 3. A
- * node holds as few shards as that allows, one if there are enough nodes. Racks are spread where
- * there is a choice. Disks are used in proportion to their weight; among equal disks, those that
- * share the fewest groups are preferred. The result is deterministic.
+ * node holds as few shards as that allows, one if there are enough nodes. Within these limits, a
+ * physical drive holds as few shards as possible. Racks are spread where there is a choice. Disks
+ * are used in proportion to their weight; among equal disks, those that share the fewest groups are
+ * preferred. The result is deterministic.
  *
  * <p>All groups of a scheme have the same numbers of shards in their AZs, so a single group shows
  * how many AZs any number of them would survive.
@@ -52,23 +54,35 @@ public final class Placement {
         Math.max(1, diskCount), Math.round((float) diskCount * GROUPS_PER_DISK / scheme.n()));
   }
 
-  /**
-   * @param firstId the number of the first group; the others follow
-   * @param seed chooses between equally good disks
-   */
+  /** Places groups on disks whose nodes are machines. */
   public static Result place(
-      List<DiskLocation> topology,
+      List<DiskLocation> disks,
       Scheme scheme,
       int groupCount,
       int firstId,
       long seed,
       Demand demand) {
-    if (topology.stream().map(DiskLocation::disk).distinct().count() != topology.size()) {
+    return place(FailureDomains.ofCluster(disks), scheme, groupCount, firstId, seed, demand);
+  }
+
+  /**
+   * @param firstId the number of the first group; the others follow
+   * @param seed chooses between equally good disks
+   */
+  public static Result place(
+      FailureDomains topology,
+      Scheme scheme,
+      int groupCount,
+      int firstId,
+      long seed,
+      Demand demand) {
+    var disks = topology.folders();
+    if (disks.stream().map(DiskLocation::disk).distinct().count() != disks.size()) {
       throw new IllegalArgumentException("topology: found a disk twice");
     }
-    if (topology.size() < scheme.n()) {
+    if (disks.size() < scheme.n()) {
       return new Result.Refused(
-          scheme + ": expected at least " + scheme.n() + " disks, found " + topology.size());
+          scheme + ": expected at least " + scheme.n() + " disks, found " + disks.size());
     }
     return checked(
         new GroupBuilder(topology, scheme, seed).groups(groupCount, firstId), topology, demand);
@@ -79,7 +93,7 @@ public final class Placement {
    * that new disks get data at once.
    */
   static Result placeMore(
-      List<DiskLocation> topology,
+      FailureDomains topology,
       List<PlacementGroup> existing,
       int groupCount,
       int firstId,
@@ -91,7 +105,7 @@ public final class Placement {
   }
 
   private static Result checked(
-      List<PlacementGroup> groups, List<DiskLocation> topology, Demand demand) {
+      List<PlacementGroup> groups, FailureDomains topology, Demand demand) {
     var guarantee = FaultTolerance.of(groups, topology);
     return guarantee
         .shortfall(demand)

@@ -65,7 +65,7 @@ public final class Relocation {
       if (wanted > 0) {
         long seed = map.cluster().getLeastSignificantBits() + next;
         var required = ClusterMapChange.requiredTolerance(peers, map);
-        if (Placement.placeMore(suitable, peers, wanted, next, seed, required)
+        if (Placement.placeMore(map.domains().with(suitable), peers, wanted, next, seed, required)
             instanceof Placement.Result.Placed(var more, _)) {
           groups.addAll(more);
           next += more.size();

@@ -190,7 +190,8 @@ final class Replacements {
   }
 
   private DiskLoads loads(Scheme scheme) {
-    return loads.computeIfAbsent(scheme, _ -> new DiskLoads(groupsOf(scheme), usable));
+    return loads.computeIfAbsent(
+        scheme, _ -> new DiskLoads(map.domains(), groupsOf(scheme), usable));
   }
 
   private DiskLoads loadsWithRoom(Scheme scheme) {
@@ -198,7 +199,9 @@ final class Replacements {
         scheme,
         _ ->
             new DiskLoads(
-                groupsOf(scheme), usable.stream().filter(disk -> hasRoom(disk, scheme)).toList()));
+                map.domains(),
+                groupsOf(scheme),
+                usable.stream().filter(disk -> hasRoom(disk, scheme)).toList()));
   }
 
   private List<PlacementGroup> groupsOf(Scheme scheme) {

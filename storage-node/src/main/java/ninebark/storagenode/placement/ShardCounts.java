@@ -51,11 +51,22 @@ final class ShardCounts {
 
   /** Returns the number of domains of which any may fail, if so many shards may be lost. */
   int survived(int tolerable) {
+    return survived(counts, tolerable);
+  }
+
+  static int survived(int[] ascending, int tolerable) {
     int survived = 0;
-    while (survived < counts.length && inFullest(survived + 1) <= tolerable) {
+    int left = tolerable;
+    for (int at = ascending.length - 1; at >= 0 && ascending[at] <= left; at--) {
+      left -= ascending[at];
       survived++;
     }
     return survived;
+  }
+
+  /** Returns the number of pairs of shards that share a domain. */
+  int pairs() {
+    return Arrays.stream(counts).map(count -> count * (count - 1) / 2).sum();
   }
 
   /** Returns the shards in so many of the fullest domains. */

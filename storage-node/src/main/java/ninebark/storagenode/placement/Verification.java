@@ -2,7 +2,6 @@ package ninebark.storagenode.placement;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -123,6 +122,15 @@ public final class Verification {
    * the map records.
    */
   public static int remainingRedundancy(PlacementGroup group, Predicate<DiskId> isAbsent) {
+    int least = group.scheme().m();
+    for (var shards : possiblyMissing(group, isAbsent)) {
+      least = Math.min(least, remainingRedundancy(group, shards));
+    }
+    return least;
+  }
+
+  /** Returns the sets of shards that the weakest stripes of a group may lack. */
+  static Collection<ShardSet> possiblyMissing(PlacementGroup group, Predicate<DiskId> isAbsent) {
     var absent = ShardSet.EMPTY;
     for (int shard = 0; shard < group.disks().size(); shard++) {
       // While a position moves, each of its shards may be on either disk.
@@ -130,11 +138,7 @@ public final class Verification {
         absent = absent.with(shard);
       }
     }
-    int least = group.scheme().m();
-    for (var missing : group.missing().possible(absent)) {
-      least = Math.min(least, remainingRedundancy(group, missing));
-    }
-    return least;
+    return group.missing().possible(absent);
   }
 
   /** Returns the same for a stripe that lacks these shards. */
@@ -150,14 +154,7 @@ public final class Verification {
         group.disksOf(shard).forEach(disk -> held.merge(disk, 1, Integer::sum));
       }
     }
-    int survived = 0;
-    for (int lost : held.values().stream().sorted(Comparator.reverseOrder()).toList()) {
-      spare -= lost;
-      if (spare < 0) {
-        break;
-      }
-      survived++;
-    }
-    return survived;
+    return ShardCounts.survived(
+        held.values().stream().mapToInt(count -> count).sorted().toArray(), spare);
   }
 }

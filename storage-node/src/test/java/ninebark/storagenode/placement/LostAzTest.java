@@ -21,6 +21,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.MissingShards;
 import ninebark.storagenode.PlacementGroup;
@@ -60,7 +61,8 @@ class LostAzTest {
   private void create(int nodesPerAz, int disksPerNode, int fillPercent) {
     var disks = new ArrayList<DiskLocation>();
     IntStream.rangeClosed(1, 3).forEach(az -> disks.addAll(az(az, nodesPerAz, disksPerNode)));
-    var groups = new GroupBuilder(disks, SCHEME, 1).groups(disks.size(), 0);
+    var groups =
+        new GroupBuilder(FailureDomains.ofCluster(disks), SCHEME, 1).groups(disks.size(), 0);
     map =
         new ClusterMap(new UUID(1, 1), 1, disks, groups)
             .withCodes(Optional.of(new ChosenCodes(Map.of(), true)));
@@ -69,7 +71,9 @@ class LostAzTest {
 
   /** Adds groups on some disks, which may be new. Each of their positions has so many bytes. */
   private void addGroups(List<DiskLocation> disks, Scheme scheme, long bytes) {
-    var added = new GroupBuilder(disks, scheme, 2).groups(disks.size(), map.groups().size());
+    var added =
+        new GroupBuilder(FailureDomains.ofCluster(disks), scheme, 2)
+            .groups(disks.size(), map.groups().size());
     added.forEach(group -> otherPositionBytes.put(group.id(), bytes));
     map =
         new ClusterMap(
@@ -159,7 +163,7 @@ class LostAzTest {
   }
 
   private FaultTolerance tolerance() {
-    return FaultTolerance.of(map.groups(), map.disks());
+    return FaultTolerance.of(map.groups(), map.domains());
   }
 
   @ParameterizedTest
@@ -167,7 +171,7 @@ class LostAzTest {
   void the_other_azs_repair_a_lost_az_and_a_new_az_takes_its_share_again(int nodes, int disks) {
     create(nodes, disks, 60);
     var before = tolerance().description();
-    assertThat(before).endsWith("1 AZ and 1 disk");
+    assertThat(before).endsWith("1 AZ and 1 drive");
     var lost = disksOf("node-3");
     fail(lost);
     assertThat(redundancies()).containsOnly(1);
@@ -355,12 +359,14 @@ class LostAzTest {
     for (int nodesPerAz : List.of(Soak.choose(10, 25), Soak.choose(30, 100))) {
       var disks = new ArrayList<DiskLocation>();
       IntStream.rangeClosed(1, 3).forEach(az -> disks.addAll(az(az, nodesPerAz, 24)));
-      var builder = new GroupBuilder(disks, SCHEME, 1);
+      var builder = new GroupBuilder(FailureDomains.ofCluster(disks), SCHEME, 1);
       var groups = builder.groups(disks.size(), 0);
       var group =
           GroupSpread.places(
               new ClusterMap(new UUID(1, 1), 1, disks, groups), groups.getFirst().disks());
-      assertThat(new DiskLoads(groups, disks).candidates(group, _ -> true, _ -> true))
+      assertThat(
+              new DiskLoads(FailureDomains.ofCluster(disks), groups, disks)
+                  .candidates(group, _ -> true, _ -> true))
           .as("the disks that planners examine for a position")
           .hasSizeLessThanOrEqualTo(3 + 2 * SCHEME.n());
       work.add(builder.comparisonCount() / groups.size());
@@ -375,7 +381,7 @@ class LostAzTest {
     int nodesPerAz = Soak.choose(30, 100);
     create(nodesPerAz, 24, 50);
     assertThat(tolerance().description())
-        .isEqualTo("survives any 5 disks, or 5 nodes, or 1 AZ and 1 disk");
+        .isEqualTo("survives any 5 drives, or 5 nodes, or 1 AZ and 1 drive");
     for (var disk : map.disks()) {
       var groups = map.groupsUsing(disk.disk());
       assertThat(groups.size()).isBetween(11, 13);

@@ -49,7 +49,7 @@ class PlacementTest {
     assertThat(count).isEqualTo(16);
     var placed = placed(topology, scheme, count);
     assertThat(placed.guarantee().description())
-        .isEqualTo("survives any 2 disks, or 1 node, or 1 AZ");
+        .isEqualTo("survives any 2 drives, or 1 node, or 1 AZ");
     Map<DiskId, Integer> load = new HashMap<>();
     placed
         .groups()

@@ -356,7 +356,8 @@ public record DiskEndpoints(
         untilFailed.apply(id).filter(_ -> replaceable.contains(id)).map(clock.instant()::plus),
         now.groupsUsing(id).stream()
             .map(group -> remainingRedundancyWithout(id, group, absent::contains))
-            .min(Comparator.naturalOrder()));
+            .min(Comparator.naturalOrder()),
+        Optional.of(now.domains().drive(id).folders().size()));
   }
 
   private static int remainingRedundancyWithout(

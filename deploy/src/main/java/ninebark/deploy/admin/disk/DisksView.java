@@ -39,6 +39,7 @@ public record DisksView(
    * @param drained expected end of the drain
    * @param givenUp the time from which on the data of an offline disk is repaired on other disks;
    *     empty if no other disk can take it
+   * @param disksOnDrive the disks on its physical drive; absent before release 0.3.0
    * @param remainingRedundancy how many more disks may fail after this disk before an object
    *     becomes unreadable; negative if some objects need this disk; empty if no placement group
    *     uses it
@@ -61,7 +62,8 @@ public record DisksView(
       long capacityBytes,
       Optional<Instant> drained,
       Optional<Instant> givenUp,
-      Optional<Integer> remainingRedundancy) {
+      Optional<Integer> remainingRedundancy,
+      Optional<Integer> disksOnDrive) {
     boolean isEmpty() {
       return groups + departingGroups + heldBytes == 0;
     }

@@ -26,7 +26,10 @@ final class ClaimArithmetic {
         sum(time),
         Figures.scientific(new FirstYear(0, year.longTermLoss(), 0, early).loss()));
     if (snapshot.indexCopies() > 0) {
-      table.row("index", "", Figures.scientific(year.indexLoss()));
+      table.row("index", "", Figures.scientific(claim.indexLossPerYear()));
+    }
+    if (claim.keyLossPerYear() > 0) {
+      table.row("root key, without a backup", "", Figures.scientific(claim.keyLossPerYear()));
     }
     table.row("sum", "", Figures.scientific(year.loss()) + " = " + year.nines() + " nines");
     return "a failed drive takes about %s to rebuild: %s at %s/s (%s).%n%s"

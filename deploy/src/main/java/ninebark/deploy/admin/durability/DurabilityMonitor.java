@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -20,6 +21,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.status.DurabilityStatus;
+import ninebark.deploy.admin.status.MemberStatus;
+import ninebark.deploy.admin.status.ShareReport;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.FirstYear;
@@ -33,13 +36,17 @@ import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Monitors the durability of a running cluster: exports metrics, and logs a warning when a storage
@@ -70,10 +77,19 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
           });
   private final Set<String> belowGoal = new HashSet<>();
 
-  /** Results of the last minute: computing them for each metric would take most of a scrape. */
-  private volatile List<LiveClaims.ClassClaim> recent = List.of();
+  /** The facts whose change makes a figure wrong at once. Fill and failure rates change slowly. */
+  private record Basis(
+      long epoch,
+      List<DiskId> absent,
+      int indexCopies,
+      List<ShareReport> keyHolders,
+      Set<Scheme> earlierSchemes,
+      Map<String, StorageClasses.StorageClass> classes) {}
 
-  private volatile Optional<DurabilityStatus> status = Optional.empty();
+  private record Result(Basis basis, List<LiveClaims.ClassClaim> claims, DurabilityStatus status) {}
+
+  /** The metrics read it as it is, because the status is collected every few seconds. */
+  private volatile Optional<Result> recent = Optional.empty();
 
   /** The schemes that no storage class uses, and that had data at the last check. */
   private volatile Set<Scheme> earlierSchemes = Set.of();
@@ -101,6 +117,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       ScrubConfig scrub,
       Disks disks,
       IntSupplier indexCopies,
+      Supplier<List<ShareReport>> keyHolders,
+      Supplier<Optional<MemberStatus>> member,
       Duration snapshotInterval,
       boolean hasAzs,
       Supplier<Duration> timeInUploadCode,
@@ -130,7 +148,14 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
                 new LiveClaims.Reencoding(
                     // The short days of tests and teaching must not flatter the nines.
                     Collections.max(List.of(FirstYear.FIRST_DAY, timeInUploadCode.get())),
-                    earlierSchemes)),
+                    Stream.concat(
+                            earlierSchemes.stream(),
+                            member.get().stream()
+                                .flatMap(MemberStatus::earlierKindsWithData)
+                                .map(StripeKind::scheme))
+                        .filter(scheme -> !map.get().groups(StripeKind.of(scheme)).isEmpty())
+                        .collect(Collectors.toSet())),
+                keyHolders.get()),
         classes,
         config,
         index,
@@ -224,7 +249,9 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       }
     }
     try {
-      if (!unused.isEmpty() && Ledger.ifComplete(index).isPresent()) {
+      if (unused.isEmpty()) {
+        earlierSchemes = Set.of();
+      } else if (Ledger.ifComplete(index).isPresent()) {
         earlierSchemes =
             index.query(new Query.ReadLedgerTotals()).groups().stream()
                 .filter(total -> total.memberBytes() > total.deletedBytes())
@@ -243,21 +270,21 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   void checkGoals() {
     findEarlierSchemes();
     var now = snapshot();
-    recent = claims(now);
-    status = Optional.of(summary(now, recent));
-    for (var one : recent) {
+    for (var one : calculate(now).claims) {
       // Other classes without a goal of their own would repeat the line of STANDARD.
       if (!config.goalNines().containsKey(one.name())) {
         continue;
       }
       var nines = one.nines();
       if (one.isBelowGoal() && belowGoal.add(one.name())) {
-        LOG.warn(
-            "storage class {}: found a durability of {} nines, expected at least {}; see 'ninebark"
-                + " durability --live'",
-            one.name(),
-            nines,
-            one.goal());
+        // Machines with one drive cannot reach the goal, and are no fault.
+        LOG.atLevel(now.map().activeDomains().dividesSingleDrives() ? Level.DEBUG : Level.WARN)
+            .log(
+                "storage class {}: found a durability of {} nines, expected at least {}; see 'ninebark"
+                    + " durability --live'",
+                one.name(),
+                nines,
+                one.goal());
       } else if (!one.isBelowGoal() && belowGoal.remove(one.name())) {
         LOG.info("storage class {} has its goal of durability again, {} nines", one.name(), nines);
       }
@@ -265,19 +292,40 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   }
 
   private List<LiveClaims.ClassClaim> recent() {
-    if (recent.isEmpty()) {
-      recent = claims(snapshot());
-    }
-    return recent;
+    return recent.orElseGet(() -> calculate(snapshot())).claims;
+  }
+
+  private Basis basis(LiveClaims.Snapshot now) {
+    return new Basis(
+        now.map().epoch(),
+        now.map().disks().stream().map(DiskLocation::disk).filter(now.isAbsent()).toList(),
+        now.indexCopies(),
+        now.keyHolders(),
+        now.reencoding().earlierSchemes(),
+        classes.configured());
+  }
+
+  private Result calculate(LiveClaims.Snapshot now) {
+    var basis = basis(now);
+    var claims = claims(now);
+    var result = new Result(basis, claims, summary(now, claims));
+    recent = Optional.of(result);
+    return result;
   }
 
   private List<LiveClaims.ClassClaim> claims(LiveClaims.Snapshot seen) {
     return LiveClaims.of(seen, classes, config);
   }
 
-  /** Returns the results of the last minute for {@code status}. */
+  /**
+   * Returns the figures for {@code status}, which are calculated again if the store has changed.
+   */
   public DurabilityStatus status() {
-    return status.orElseGet(() -> summary(snapshot(), recent()));
+    var now = snapshot();
+    return recent
+        .filter(last -> last.basis.equals(basis(now)))
+        .orElseGet(() -> calculate(now))
+        .status;
   }
 
   private DurabilityStatus summary(LiveClaims.Snapshot now, List<LiveClaims.ClassClaim> claims) {
@@ -317,18 +365,16 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         claims.stream()
             .filter(one -> one.name().equals(StorageClasses.STANDARD))
             .findFirst()
-            .flatMap(one -> figures(now, one)));
+            .map(one -> figures(now, one)));
   }
 
-  private Optional<DurabilityStatus.Figures> figures(
-      LiveClaims.Snapshot now, LiveClaims.ClassClaim one) {
-    return one.ninesWithAzLoss()
-        .map(
-            withAzLoss ->
-                new DurabilityStatus.Figures(
-                    one.nines().value(),
-                    withAzLoss.value(),
-                    new GoalAdvice(now, one, config).textForAzLoss()));
+  private DurabilityStatus.Figures figures(LiveClaims.Snapshot now, LiveClaims.ClassClaim one) {
+    var inOneAz = Nines.ofYearlyLoss(one.lossPerYear() + LiveClaims.ASSUMED_AZ_LOSSES_PER_YEAR);
+    return new DurabilityStatus.Figures(
+        one.nines().value(),
+        one.ninesWithAzLoss().orElse(inOneAz).value(),
+        new GoalAdvice(now, one, config).textForAzLoss(),
+        Optional.of(DriveNotes.of(now.map().activeDomains())));
   }
 
   /**
@@ -343,6 +389,9 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
 
   private String sentence(LiveClaims.Snapshot now, String storageClass) {
     var one = claim(now, storageClass);
+    if (now.map().activeDomains().drives().size() == 1) {
+      return "Durability: %s nines per object and year.".formatted(one.nines());
+    }
     return "Durability: %s nines per object and year, %s with full drives%s."
         .formatted(
             one.nines(),
@@ -375,7 +424,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         claims,
         claims(now.whenFull()),
         classes.remote().names().stream().filter(classes.remote()::isRemote).toList(),
-        LiveClaims.worst(sizes, claims, stripeBytes, now.snapshotInterval()));
+        LiveClaims.worst(sizes, claims, stripeBytes, now, config));
   }
 
   @Override

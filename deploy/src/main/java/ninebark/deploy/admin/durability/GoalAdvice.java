@@ -1,17 +1,28 @@
 package ninebark.deploy.admin.durability;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.deploy.setup.plan.SchemeChoice;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.FirstYear;
 import ninebark.erasure.durability.Nines;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.FailedDisks;
+import ninebark.storagenode.placement.Placement;
+import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.units.Amounts;
 
 /** Finds the cheapest change with which a storage class reaches its goal of durability. Pure. */
@@ -22,6 +33,10 @@ record GoalAdvice(
       List.of(Duration.ofDays(1), Duration.ofHours(12), Duration.ofHours(6));
 
   private static final int MAX_ADDED_DISKS = 8;
+  private static final int SAMPLE_GROUPS = 8;
+
+  /** A part with less than this share of the loss that the goal allows needs no advice. */
+  private static final double NOTABLE_SHARE = 0.1;
 
   /** Returns the advice; empty if the class has its goal. */
   Optional<String> text() {
@@ -38,16 +53,43 @@ record GoalAdvice(
               ? waitForReencoding()
               : "bring back what is offline, or follow 'ninebark status', and wait for the repair");
     }
-    var index = "keep the index on three drives";
-    boolean hasFewCopies = snapshot.indexCopies() < 3;
-    if (hasFewCopies && reachesGoal(complete.loss() - complete.indexLoss())) {
-      return Optional.of(index);
+    if (snapshot.map().activeDomains().drives().size() == 1) {
+      return Optional.of("add drives; 'ninebark plan' shows how many the goal needs");
     }
-    var more = hasFewCopies && !reachesGoal(complete.indexLoss()) ? "; also " + index : "";
-    return fasterReplacement()
-        .or(this::disksAndScheme)
-        .map(change -> change + more)
-        .or(() -> Optional.of("use smaller drives, or lower durability.goal-nines"));
+    var steps = new ArrayList<String>();
+    if (!reachesGoalWith(loss(snapshot, config, this::placed))) {
+      steps.add(
+          fasterReplacement()
+              .or(this::disksAndScheme)
+              .orElse("use more or smaller drives, or lower durability.goal-nines"));
+    }
+    if (needsKeyBackup()) {
+      steps.add("copy the root key with 'ninebark keys backup FILE'");
+    }
+    if (needsIndexCopies()) {
+      steps.add("keep the index on three " + (snapshot.hasAzs() ? "machines" : "drives"));
+    }
+    return Optional.of(String.join("; also ", steps));
+  }
+
+  private boolean needsKeyBackup() {
+    return !reachesGoal(claim.keyLossPerYear() / NOTABLE_SHARE);
+  }
+
+  private boolean needsIndexCopies() {
+    return snapshot.indexCopies() < 3 && !reachesGoal(claim.indexLossPerYear() / NOTABLE_SHARE);
+  }
+
+  /** Adds the risks of the index and the root key that remain after their own advice. */
+  private boolean reachesGoalWith(double lossOfShards) {
+    return reachesGoal(
+        lossOfShards
+            + (needsKeyBackup() ? 0 : claim.keyLossPerYear())
+            + (needsIndexCopies() ? 0 : claim.indexLossPerYear()));
+  }
+
+  private List<StripeSpread> placed(StripeKind kind) {
+    return LiveClaims.spreads(snapshot, kind);
   }
 
   /** Returns the way to raise the nines that count destroyed AZs; empty if they reach the goal. */
@@ -61,6 +103,14 @@ record GoalAdvice(
     if (claim.missingShards() > 0) {
       return Optional.empty();
     }
+    if (snapshot.map().disks().stream().map(DiskLocation::az).distinct().count() < 3
+        && claim.olderAzRisk().orElseThrow().spareDrives() < 0) {
+      return Optional.of("add machines until there are three AZs");
+    }
+    if (claim.isBelowGoal() && snapshot.map().domains().hasSharedDrives()) {
+      // A spare shard is no spare drive here, so the advice for the other figure comes first.
+      return Optional.empty();
+    }
     if (claim.needsSecondSite()) {
       return Optional.of(
           "only a second site can raise it, because most of the risk is the loss of two AZs");
@@ -68,7 +118,7 @@ record GoalAdvice(
     if (!claim.olderAzRisk().equals(claim.longTerm().withAzLoss())) {
       return Optional.of(waitForReencoding());
     }
-    if (claim.olderAzRisk().orElseThrow().spareShards() > 0) {
+    if (claim.olderAzRisk().orElseThrow().spareDrives() > 0) {
       // Below the goal against failing drives, the advice for that figure comes first.
       return claim.isBelowGoal()
           ? Optional.empty()
@@ -90,7 +140,8 @@ record GoalAdvice(
 
   private Optional<String> fasterReplacement() {
     return REPLACEMENT_TIMES.stream()
-        .filter(time -> reachesGoal(loss(snapshot, config.withReplacementTime(time))))
+        .filter(
+            time -> reachesGoalWith(loss(snapshot, config.withReplacementTime(time), this::placed)))
         .findFirst()
         .map(
             time ->
@@ -103,14 +154,27 @@ record GoalAdvice(
     var kind = claim.longTerm().kind();
     for (int added = 0; added <= MAX_ADDED_DISKS; added++) {
       var grown = snapshot.with(snapshot.rebuilds().holding(kind).plus(added));
-      var add = "add " + Amounts.count(added, "disk");
-      if (added > 0 && reachesGoal(loss(grown, config))) {
-        return Optional.of(add);
+      var add =
+          "add "
+              + Amounts.count(added, "drive")
+              + (snapshot.hasAzs() ? " to the machines with the fewest" : "");
+      var tree = withMoreDrives(LiveClaims.domains(snapshot, kind), added);
+      if (reachesGoalWith(
+          loss(grown, config, one -> sample(tree, one.scheme()).orElseGet(() -> placed(one))))) {
+        return Optional.of(
+            added > 0
+                ? add
+                : "run 'ninebark rebalance start', which spreads the shards over more drives");
       }
       for (var scheme : SchemeChoice.STRONG) {
         var other = new StripeKind(scheme, kind.deviceClass(), kind.compression());
         if (fits(scheme, grown.rebuilds())
-            && reachesGoal(LiveClaims.lossPerYear(grown, other, config))) {
+            && sample(tree, scheme)
+                .filter(
+                    spreads ->
+                        reachesGoalWith(
+                            LiveClaims.risks(grown, other, config).loss(scheme, spreads)))
+                .isPresent()) {
           return Optional.of(
               "%sset the scheme of the class to %s, with %s of usable space"
                   .formatted(
@@ -135,15 +199,57 @@ record GoalAdvice(
         && (survivesAz(scheme) || !survivesAz(current));
   }
 
+  /** Gives each further drive to the node that has the fewest. */
+  private static FailureDomains withMoreDrives(FailureDomains tree, int count) {
+    var folders = new ArrayList<>(tree.folders());
+    var byNode =
+        tree.oneFolderPerDrive().stream()
+            .collect(
+                Collectors.groupingBy(
+                    DiskLocation::node, TreeMap::new, Collectors.toCollection(ArrayList::new)));
+    for (int number = 0; number < count && !byNode.isEmpty(); number++) {
+      var fewest = Collections.min(byNode.values(), Comparator.comparingInt(List::size));
+      var like = fewest.getFirst();
+      fewest.add(
+          new DiskLocation(
+              new DiskId(new UUID(-1, number)),
+              like.node(),
+              like.rack(),
+              like.az(),
+              like.weight()));
+      folders.add(fewest.getLast());
+    }
+    return tree.with(folders);
+  }
+
+  /** Returns the stripes that the placement would create; empty if there are too few disks. */
+  private static Optional<List<StripeSpread>> sample(FailureDomains tree, Scheme scheme) {
+    if (!tree.hasSharedDrives() && tree.drives().size() >= scheme.n()) {
+      // Any drives will do then, which saves a large cluster a hundred placements.
+      var weakest =
+          tree.drives().stream().sorted(DriveRisks.WEAKEST_FIRST).limit(scheme.n()).toList();
+      return Optional.of(List.of(StripeSpread.of(weakest, scheme.m())));
+    }
+    return Placement.place(tree, scheme, SAMPLE_GROUPS, 0, 0, Placement.Demand.NOTHING)
+            instanceof Placement.Result.Placed(var groups, _)
+        ? Optional.of(groups.stream().map(group -> StripeSpread.complete(group, tree)).toList())
+        : Optional.empty();
+  }
+
   private boolean survivesAz(Scheme scheme) {
     return scheme.n()
         <= scheme.m() * snapshot.map().disks().stream().map(DiskLocation::az).distinct().count();
   }
 
-  private double loss(LiveClaims.Snapshot changed, DurabilityConfig settings) {
+  private double loss(
+      LiveClaims.Snapshot changed,
+      DurabilityConfig settings,
+      Function<StripeKind, List<StripeSpread>> spreads) {
+    ToDoubleFunction<StripeKind> loss =
+        kind -> LiveClaims.risks(changed, kind, settings).loss(kind.scheme(), spreads.apply(kind));
     return new FirstYear(
-            LiveClaims.lossPerYear(changed, claim.first().kind(), settings),
-            LiveClaims.lossPerYear(changed, claim.longTerm().kind(), settings),
+            loss.applyAsDouble(claim.first().kind()),
+            loss.applyAsDouble(claim.longTerm().kind()),
             0,
             changed.reencoding().timeInUploadCode())
         .loss();

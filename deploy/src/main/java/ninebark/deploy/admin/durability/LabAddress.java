@@ -29,7 +29,7 @@ final class LabAddress {
             .add("scrub=" + time(assumptions.latent().scrubInterval()))
             .add("corruption-repair=" + time(assumptions.latent().repair()))
             .add("groups=" + number(assumptions.fleet().groupCount()))
-            .add("peers=" + Math.max(1, snapshot.map().disks().size() - 1))
+            .add("peers=" + Math.max(1, snapshot.map().domains().drives().size() - 1))
             .add("detect=" + time(snapshot.grace()))
             // The disks of one machine are lost together.
             .add("az=" + assumptions.layout().map(layout -> layout.azCount()).orElse(1));

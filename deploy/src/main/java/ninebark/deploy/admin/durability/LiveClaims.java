@@ -12,12 +12,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.status.ShareReport;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.deploy.setup.plan.MissingTime;
 import ninebark.deploy.setup.plan.RebuildRate;
 import ninebark.deploy.setup.plan.SchemeChoice;
 import ninebark.erasure.Scheme;
-import ninebark.erasure.durability.Assumptions;
 import ninebark.erasure.durability.AzLayout;
 import ninebark.erasure.durability.AzLoss;
 import ninebark.erasure.durability.Claim;
@@ -29,15 +29,16 @@ import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.LatentCorruption;
 import ninebark.erasure.durability.Nines;
 import ninebark.erasure.durability.Redundancy;
-import ninebark.erasure.durability.RepairTime;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.placement.Verification;
 
 /**
@@ -71,6 +72,7 @@ final class LiveClaims {
    * @param snapshotInterval the time between snapshots of the index, from which a lost index is
    *     recovered
    * @param hasAzs false if all disks are in one machine
+   * @param keyHolders the reports of the machines that have the root key; none if it has a backup
    */
   record Snapshot(
       ClusterMap map,
@@ -83,7 +85,8 @@ final class LiveClaims {
       int indexCopies,
       Duration snapshotInterval,
       boolean hasAzs,
-      Reencoding reencoding) {
+      Reencoding reencoding,
+      List<ShareReport> keyHolders) {
 
     Snapshot whenFull() {
       return with(rebuilds.whenFull());
@@ -101,7 +104,8 @@ final class LiveClaims {
           indexCopies,
           snapshotInterval,
           hasAzs,
-          reencoding);
+          reencoding,
+          keyHolders);
     }
   }
 
@@ -121,15 +125,17 @@ final class LiveClaims {
    *
    * @param throughTwoAzs the part of it in which a second AZ is destroyed before the first is
    *     rebuilt
-   * @param spareShards the shards that may be lost in addition to any AZ; negative if an AZ is
+   * @param spareDrives the drives that may be lost in addition to any AZ; negative if an AZ is
    *     fatal
    */
-  record AzRisk(double lossPerYear, double throughTwoAzs, int spareShards) {}
+  record AzRisk(double lossPerYear, double throughTwoAzs, int spareDrives) {}
 
   /**
    * The durability of one encoding.
    *
-   * @param claim the claim for complete stripes
+   * @param claim the claim for complete stripes. If they share drives, it is a cautious
+   *     approximation by a code with one shard on each drive, for the explanation and the lab
+   * @param completeLoss the loss of a complete stripe per year in the weakest group
    * @param lossPerYear the loss of a stripe per year with the redundancy of the weakest one now
    * @param missingShards the shards that the weakest stripe may miss
    * @param withAzLoss the risk of the weakest stripe now; empty if the layout is unknown
@@ -138,6 +144,7 @@ final class LiveClaims {
       StripeKind kind,
       MissingTime missingTime,
       Claim claim,
+      double completeLoss,
       double lossPerYear,
       int missingShards,
       Optional<AzRisk> withAzLoss,
@@ -150,6 +157,7 @@ final class LiveClaims {
    * @param longTerm the encoding of data that is older than a day
    * @param earlier the encodings that older data of any class may still have
    * @param indexLossPerYear the probability that an object is lost with the index
+   * @param keyLossPerYear the rate at which the root key is lost, and all data with it
    * @param goal the nines that the configuration demands
    */
   record ClassClaim(
@@ -158,6 +166,7 @@ final class LiveClaims {
       Encoding longTerm,
       List<Encoding> earlier,
       double indexLossPerYear,
+      double keyLossPerYear,
       double goal,
       Duration timeInUploadCode) {
     /**
@@ -200,7 +209,10 @@ final class LiveClaims {
     boolean needsSecondSite() {
       return ninesWithAzLoss().filter(nines -> nines.value() < goal).isPresent()
           && olderAzRisk()
-              .filter(risk -> risk.throughTwoAzs > (risk.lossPerYear + indexLossPerYear) / 2)
+              .filter(
+                  risk ->
+                      risk.throughTwoAzs
+                          > (risk.lossPerYear + indexLossPerYear + keyLossPerYear) / 2)
               .isPresent();
     }
 
@@ -214,11 +226,12 @@ final class LiveClaims {
 
     /** Returns the first year of an object that misses no shard. */
     FirstYear complete() {
-      return year(first.claim.lossPerStripeYear(), longTerm.claim.lossPerStripeYear());
+      return year(first.completeLoss, longTerm.completeLoss);
     }
 
     private FirstYear year(double uploadLoss, double longTermLoss) {
-      return new FirstYear(uploadLoss, longTermLoss, indexLossPerYear, timeInUploadCode);
+      return new FirstYear(
+          uploadLoss, longTermLoss, indexLossPerYear + keyLossPerYear, timeInUploadCode);
     }
   }
 
@@ -232,7 +245,7 @@ final class LiveClaims {
    * The bucket most likely to lose an object within a year, with an upper limit of its stripes.
    *
    * @param lossesPerYear how often it loses any data
-   * @param stripesPerLoss how much it then loses on average
+   * @param stripesPerLoss an upper limit of how much it then loses on average
    */
   record WorstBucket(String name, long maxStripes, double lossesPerYear, double stripesPerLoss) {
     Nines nines() {
@@ -242,12 +255,16 @@ final class LiveClaims {
 
   private LiveClaims() {}
 
-  static FailureRate diskRate(FailureStatistics statistics, DurabilityConfig config) {
-    double years = years(statistics.diskMillis());
+  /** The statistics count folders, but the folders of one drive are only one observation. */
+  static FailureRate diskRate(Snapshot snapshot, DurabilityConfig config) {
+    var statistics = snapshot.statistics;
+    var tree = snapshot.map.domains();
+    double drivesPerFolder = (double) tree.drives().size() / Math.max(1, tree.folders().size());
+    double years = drivesPerFolder * years(statistics.diskMillis());
     // The assumptions count as if they were measured: a few days without failures prove little.
     double assumed = config.assumedAfrPercent() / 100 * ASSUMED_DISK_YEARS;
     return FailureRate.perYear(
-        (statistics.failedDiskCount() + assumed) / (years + ASSUMED_DISK_YEARS));
+        (drivesPerFolder * statistics.failedDiskCount() + assumed) / (years + ASSUMED_DISK_YEARS));
   }
 
   static FailureRate damageRate(FailureStatistics statistics) {
@@ -273,28 +290,52 @@ final class LiveClaims {
   /** Returns the model of the disks that hold stripes of a kind; empty for a single server. */
   private static Optional<RebuildRate> rebuildRate(
       Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
-    var disks =
-        snapshot.map.disks().stream()
-            .filter(disk -> !snapshot.map.failed().contains(disk.disk()))
-            .filter(
-                disk ->
-                    kind.deviceClass().isEmpty() || disk.deviceClass().equals(kind.deviceClass()))
-            .toList();
+    var disks = domains(snapshot, kind).oneFolderPerDrive();
     return snapshot.hasAzs && !disks.isEmpty()
         ? Optional.of(RebuildRate.of(snapshot.rebuilds.holding(kind).slowestKind(), disks, config))
         : Optional.empty();
   }
 
-  /** Returns the loss per year of a complete stripe. */
-  static double lossPerYear(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
-    return claim(snapshot, kind, List.of(), config).lossPerStripeYear();
+  /** Returns the tree of the disks that can hold stripes of a kind. */
+  static FailureDomains domains(Snapshot snapshot, StripeKind kind) {
+    return snapshot
+        .map
+        .activeDomains()
+        .only(
+            disk ->
+                !snapshot.map.failed().contains(disk.disk())
+                    && (kind.deviceClass().isEmpty()
+                        || disk.deviceClass().equals(kind.deviceClass())));
+  }
+
+  static DriveRisks risks(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+    var time = missingTime(snapshot, kind, config);
+    return new DriveRisks(
+        diskRate(snapshot, config),
+        time.total(),
+        time.detection()
+            .plus(longer(time.replacement(), config.replacementTime()))
+            .plus(time.rebuild()),
+        new LatentCorruption(
+            damageRate(snapshot.statistics),
+            snapshot.scrubInterval,
+            longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1))));
+  }
+
+  /** Returns the complete stripes of the groups of a kind. */
+  static List<StripeSpread> spreads(Snapshot snapshot, StripeKind kind) {
+    return snapshot.map.groups(kind).stream()
+        .map(group -> StripeSpread.complete(group, snapshot.map.domains()))
+        .toList();
   }
 
   private static double indexLoss(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
     return snapshot.indexCopies == 0
         ? 0
         : FirstYear.indexLoss(
-            assumptions(snapshot, kind, Redundancy.rs(1, 0), config),
+            risks(snapshot, kind, config)
+                .ofWeakestDrive(snapshot.map.domains())
+                .assumptions(Redundancy.rs(1, 0)),
             snapshot.indexCopies,
             snapshot.snapshotInterval);
   }
@@ -316,6 +357,7 @@ final class LiveClaims {
             .map(scheme -> encoding(snapshot, StripeKind.of(scheme), config))
             .toList();
     Map<StripeKind, Double> indexLosses = new HashMap<>();
+    Map<StripeKind, Double> keyLosses = new HashMap<>();
     List<ClassClaim> claims = new ArrayList<>();
     for (var entry : new TreeMap<>(classes.byName()).entrySet()) {
       if (!classes.remote().isRemote(entry.getKey())
@@ -330,6 +372,11 @@ final class LiveClaims {
                 earlier,
                 indexLosses.computeIfAbsent(
                     longTerm.withoutCompression(), one -> indexLoss(snapshot, one, config)),
+                keyLosses.computeIfAbsent(
+                    longTerm.withoutCompression(),
+                    one ->
+                        risks(snapshot, one, config)
+                            .keyLoss(snapshot.keyHolders, snapshot.map.activeDomains())),
                 config.goal(entry.getKey()),
                 snapshot.reencoding.timeInUploadCode));
       }
@@ -340,67 +387,49 @@ final class LiveClaims {
   private static Encoding encoding(Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
     var groups = snapshot.map.groups(kind);
     var scheme = kind.scheme();
-    var claim = claim(snapshot, kind, groups, config);
+    var risks = risks(snapshot, kind, config);
+    var complete = spreads(snapshot, kind);
+    var present =
+        groups.stream()
+            .flatMap(
+                group ->
+                    StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent).stream())
+            .toList();
     int redundancy =
         groups.stream()
             .mapToInt(group -> Verification.remainingRedundancy(group, snapshot.isAbsent))
             .min()
             .orElse(scheme.m());
-    double loss =
-        redundancy == scheme.m()
-            ? claim.lossPerStripeYear()
-            : weakened(snapshot, kind, redundancy, config);
+    // The weakest stripe counts as if it stayed in its current state for a year.
+    double loss = risks.loss(scheme, present);
     return new Encoding(
         kind,
         missingTime(snapshot, kind, config),
-        claim,
+        claim(snapshot, kind, complete, risks),
+        risks.loss(scheme, complete),
         loss,
         scheme.m() - redundancy,
-        azRisk(snapshot, kind, config)
+        azRisk(snapshot, kind, present, config)
             .map(
                 risk ->
                     new AzRisk(
-                        Math.max(loss, risk.lossPerYear), risk.throughTwoAzs, risk.spareShards)),
+                        Math.max(loss, risk.lossPerYear), risk.throughTwoAzs, risk.spareDrives)),
         groups.size());
   }
 
   private static Claim claim(
-      Snapshot snapshot, StripeKind kind, List<PlacementGroup> groups, DurabilityConfig config) {
+      Snapshot snapshot, StripeKind kind, List<StripeSpread> complete, DriveRisks risks) {
+    var groups = snapshot.map.groups(kind);
+    var fleet = new Fleet(1, 1, Math.max(1, groups.size()));
+    if (!risks.areApart(complete)) {
+      return Claim.of(risks.overDrives(complete).withFleet(fleet), new ExactChain());
+    }
     var scheme = kind.scheme();
     var redundancy = Redundancy.rs(scheme.k(), scheme.m());
-    var assumptions =
-        assumptions(snapshot, kind, redundancy, config)
-            .withFleet(new Fleet(1, 1, Math.max(1, groups.size())));
+    var assumptions = risks.assumptions(redundancy).withFleet(fleet);
     var layout =
         snapshot.hasAzs ? weakest(redundancy, groups, snapshot.map) : Optional.<AzLayout>empty();
     return Claim.of(layout.map(assumptions::withLayout).orElse(assumptions), new ExactChain());
-  }
-
-  private static Assumptions assumptions(
-      Snapshot snapshot, StripeKind kind, Redundancy redundancy, DurabilityConfig config) {
-    return Assumptions.of(
-            redundancy,
-            diskRate(snapshot.statistics, config),
-            new RepairTime.Given(missingTime(snapshot, kind, config).total()))
-        .withLatent(
-            new LatentCorruption(
-                damageRate(snapshot.statistics),
-                snapshot.scrubInterval,
-                longer(snapshot.statistics.meanRepair(), Duration.ofMinutes(1))));
-  }
-
-  /** Returns the loss if the weakest stripe stayed in its current state for a year. */
-  private static double weakened(
-      Snapshot snapshot, StripeKind kind, int redundancy, DurabilityConfig config) {
-    var scheme = kind.scheme();
-    if (redundancy > 0) {
-      var left = Redundancy.rs(scheme.k(), redundancy);
-      return Claim.of(assumptions(snapshot, kind, left, config), new ExactChain())
-          .lossPerStripeYear();
-    }
-    return redundancy < 0
-        ? Double.POSITIVE_INFINITY
-        : scheme.k() * diskRate(snapshot.statistics, config).perYear();
   }
 
   /**
@@ -408,7 +437,7 @@ final class LiveClaims {
    * is a figure of its own, because disk failures are measured and AZ losses are only assumed.
    */
   private static Optional<AzRisk> azRisk(
-      Snapshot snapshot, StripeKind kind, DurabilityConfig config) {
+      Snapshot snapshot, StripeKind kind, List<StripeSpread> present, DurabilityConfig config) {
     var rate = rebuildRate(snapshot, kind, config);
     if (rate.isEmpty()) {
       return Optional.empty();
@@ -421,26 +450,26 @@ final class LiveClaims {
                 snapshot.rebuilds.holding(kind).ofAz(kind.scheme(), rate.get())),
             missingTime(snapshot, kind, config).total(),
             AzLoss.RepairPriority.LEAST_REMAINING_REDUNDANCY_FIRST);
+    var risks = risks(snapshot, kind, config);
+    if (snapshot.map.codes().isPresent() && !risks.areApart(present)) {
+      return risks.withAzLoss(present, loss);
+    }
     return snapshot.map.groups(kind).stream()
         .map(group -> shardsPerAz(snapshot.map, presentDisks(group, snapshot.isAbsent)))
         .distinct()
-        .map(perAz -> azRisk(snapshot, kind, perAz, loss, config))
+        .map(perAz -> azRisk(kind, perAz, loss, risks))
         .max(Comparator.comparingDouble(AzRisk::lossPerYear));
   }
 
   private static AzRisk azRisk(
-      Snapshot snapshot,
-      StripeKind kind,
-      List<Integer> perAz,
-      AzLoss loss,
-      DurabilityConfig config) {
+      StripeKind kind, List<Integer> perAz, AzLoss loss, DriveRisks risks) {
     int parity = perAz.stream().mapToInt(Integer::intValue).sum() - kind.scheme().k();
     if (parity < 0) {
       return new AzRisk(Double.POSITIVE_INFINITY, 0, parity);
     }
     var left = Redundancy.rs(kind.scheme().k(), parity);
     var layout = AzLayout.of(left, perAz);
-    var assumptions = assumptions(snapshot, kind, left, config).withAzLoss(layout, loss);
+    var assumptions = risks.assumptions(left).withAzLoss(layout, loss);
     return new AzRisk(
         Claim.of(assumptions, new ExactChain()).lossPerStripeYear(),
         loss.twoAzsPerYear(layout),
@@ -489,7 +518,8 @@ final class LiveClaims {
       List<BucketSize> buckets,
       List<ClassClaim> classes,
       long stripeBytes,
-      Duration snapshotInterval) {
+      Snapshot snapshot,
+      DurabilityConfig config) {
     var weakest = classes.stream().max(Comparator.comparingDouble(ClassClaim::lossPerYear));
     return buckets.stream()
         .filter(bucket -> bucket.objectCount > 0)
@@ -498,33 +528,51 @@ final class LiveClaims {
             bucket ->
                 weakest.map(
                     one ->
-                        worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshotInterval)));
+                        worst(bucket.name, bucket.maxStripes(stripeBytes), one, snapshot, config)));
   }
 
   /**
-   * Counts the stripes that are lost together once: those of a placement group, in the code of
-   * uploads those of a group and a day, and with the index those between two snapshots. The stripes
-   * count as written evenly over the year.
+   * Counts the stripes that are lost together once: those on the same drives, and with the index
+   * those between two snapshots. The stripes count as written evenly over the year.
    */
   private static WorstBucket worst(
-      String bucket, long maxStripes, ClassClaim claim, Duration snapshotInterval) {
+      String bucket,
+      long maxStripes,
+      ClassClaim claim,
+      Snapshot snapshot,
+      DurabilityConfig config) {
     double stripes = (double) maxStripes;
-    double days = Math.max(1, 1 / JulianYear.yearsIn(claim.timeInUploadCode));
-    double snapshots = Math.max(1, 1 / JulianYear.yearsIn(snapshotInterval));
-    // With one encoding, the stripes of the first day lie in the same groups as the older ones.
-    double uploadGroups =
-        Math.max(1, claim.first.groupCount) * (claim.first.equals(claim.longTerm) ? 1 : days);
-    double losses =
-        new FirstYear(
-                claim.first.lossPerYear * Fleet.groupsHolding(stripes, uploadGroups),
-                claim.longTerm.lossPerYear
-                    * Fleet.groupsHolding(stripes, Math.max(1, claim.longTerm.groupCount)),
-                claim.indexLossPerYear * Fleet.groupsHolding(stripes, snapshots),
-                claim.timeInUploadCode)
-            .loss();
-    double perLoss = stripes * claim.lossPerYear() / losses;
+    var older = claim.weakestOlder();
+    double young =
+        claim.first.equals(older) ? 0 : Math.min(1, JulianYear.yearsIn(claim.timeInUploadCode));
+    var ofUploads = events(snapshot, claim.first.kind, young * stripes, config);
+    var ofOlder = events(snapshot, older.kind, (1 - young) * stripes, config);
+    double snapshots = Math.max(1, 1 / JulianYear.yearsIn(snapshot.snapshotInterval));
+    double ofIndex = claim.indexLossPerYear * Fleet.groupsHolding(stripes, snapshots);
+    // One failure can strike all parts, so only the largest is a lower limit of the events.
+    double fewest =
+        Collections.max(
+            List.of(ofUploads.atLeast(), ofOlder.atLeast(), ofIndex, claim.keyLossPerYear));
+    double perLoss = stripes * claim.lossPerYear() / fewest;
     // A stripe that is unreadable now has an infinite rate, and no ratio.
     return new WorstBucket(
-        bucket, maxStripes, losses, Double.isFinite(perLoss) ? perLoss : stripes);
+        bucket,
+        maxStripes,
+        ofUploads.atMost() + ofOlder.atMost() + ofIndex + claim.keyLossPerYear,
+        perLoss < stripes ? perLoss : stripes);
+  }
+
+  private static DriveRisks.Events events(
+      Snapshot snapshot, StripeKind kind, double stripes, DurabilityConfig config) {
+    var weakest =
+        snapshot.map.groups(kind).stream()
+            .map(
+                group ->
+                    Collections.min(
+                        StripeSpread.weakest(group, snapshot.map.domains(), snapshot.isAbsent),
+                        Comparator.comparingInt(StripeSpread::survivedDrives)
+                            .thenComparingInt(StripeSpread::spareShards)))
+            .toList();
+    return risks(snapshot, kind, config).events(weakest, stripes);
   }
 }

@@ -19,6 +19,7 @@ import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.Nines;
+import ninebark.erasure.durability.Redundancy;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.storagenode.units.Amounts;
 
@@ -47,7 +48,8 @@ record LiveView(
       long replacementSeconds,
       double azLossesPerYear,
       int indexCopies,
-      long snapshotSeconds) {}
+      long snapshotSeconds,
+      Optional<String> drives) {}
 
   /**
    * @param nines the durability per stripe and year in the current state
@@ -96,7 +98,8 @@ record LiveView(
             config.replacementTime().toSeconds(),
             LiveClaims.ASSUMED_AZ_LOSSES_PER_YEAR,
             snapshot.indexCopies(),
-            snapshot.snapshotInterval().toSeconds()),
+            snapshot.snapshotInterval().toSeconds(),
+            Optional.of(DriveNotes.of(snapshot.map().activeDomains()))),
         IntStream.range(0, claims.size())
             .mapToObj(i -> storageClass(snapshot, config, claims.get(i), whenFull.get(i)))
             .toList(),
@@ -133,12 +136,22 @@ record LiveView(
             + ClaimArithmetic.of(snapshot, one)
             + "When full, "
             + ClaimArithmetic.of(snapshot.whenFull(), full),
-        both(one, encoding -> encoding.claim().explanation(), "\nAfter a day:\n"),
+        both(one, LiveView::explanation, "\nAfter a day:\n"),
         LabAddress.of(snapshot, one));
   }
 
   private static String label(LiveClaims.Encoding encoding) {
-    return encoding.claim().assumptions().redundancy().label();
+    var scheme = encoding.kind().scheme();
+    return Redundancy.rs(scheme.k(), scheme.m()).label();
+  }
+
+  private static String explanation(LiveClaims.Encoding encoding) {
+    var overDrives = encoding.claim().assumptions().redundancy().label();
+    return (overDrives.equals(label(encoding))
+            ? ""
+            : "Shards of %s share drives, so it survives as many failed drives as %s does.%n"
+                .formatted(label(encoding), overDrives))
+        + encoding.claim().explanation();
   }
 
   /** Describes both encodings of a class, or the one it has. */
@@ -207,15 +220,17 @@ record LiveView(
           .append(same.getFirst().arithmetic);
     }
     text.append('\n')
+        .append(
+            assumed.drives.map(lines -> "Drives: " + lines.replace("\n", "; ") + ".\n").orElse(""))
         .append(measurements())
         .append(
             """
-            Not counted: disks on one device or in one machine that fail together, software faults and operator errors.
+            Not counted: drives of one machine that fail together, software faults and operator errors.
             """);
     worstBucket.ifPresent(
         worst ->
             text.append(
-                "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year; a loss takes about %s.%n"
+                "Lowest durability: bucket %s with up to %s, %s nines that nothing in it is lost within a year; the mean loss takes at most %s.%n"
                     .formatted(
                         worst.bucket,
                         Amounts.count(worst.maxStripes, "stripe"),

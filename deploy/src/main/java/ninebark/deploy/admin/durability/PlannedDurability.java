@@ -2,6 +2,7 @@ package ninebark.deploy.admin.durability;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -15,7 +16,7 @@ import ninebark.storagenode.file.DeviceClass;
  * The durability that a planned store would report while it is healthy, its background work is on
  * time, and it has measured no failures yet.
  *
- * @param nines per object and year, against failing drives
+ * @param nines per object and year, against failing drives, if the root key has a backup
  * @param withAzLoss the same if AZs can be destroyed too; empty for a single server
  * @param goal the nines that the configuration demands
  * @param needsSecondSite true if nothing else can raise the nines with AZ loss
@@ -61,7 +62,8 @@ public record PlannedDurability(
             Math.min(INDEX_COPIES, disks.size()),
             config.snapshots().interval(),
             hasAzs,
-            LiveClaims.Reencoding.ON_TIME);
+            LiveClaims.Reencoding.ON_TIME,
+            List.of());
     var claim = LiveClaims.of(snapshot, standard.classes(), config.durability()).getFirst();
     return new PlannedDurability(
         claim.nines(), claim.ninesWithAzLoss(), claim.goal(), claim.needsSecondSite());

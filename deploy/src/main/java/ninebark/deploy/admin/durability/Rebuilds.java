@@ -22,7 +22,7 @@ import ninebark.storagenode.file.DeviceClass;
 /**
  * The facts from which the time of a rebuild follows. Pure.
  *
- * @param disks the disks that have not failed, and are not retiring
+ * @param disks the physical drives, without disks that have failed or are retiring
  * @param measured the last measured rebuild of each device class that had one
  */
 record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
@@ -87,16 +87,21 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
       Function<DiskId, DiskStatus> statuses,
       Map<DeviceClass, MeasuredRebuild> measured) {
     List<Disk> disks = new ArrayList<>();
-    for (var place : map.disks()) {
-      if (!map.failed().contains(place.disk()) && !place.isRetiring()) {
+    for (var drive :
+        map.activeDomains().only(place -> !map.failed().contains(place.disk())).drives()) {
+      long bytes = 0;
+      long free = 0;
+      for (var place : drive.folders()) {
         var status = statuses.apply(place.disk());
-        long free =
-            map.draining().contains(place.disk())
-                ? 0
-                : status.freeBytes() + status.reclaimableBytes();
-        disks.add(
-            new Disk(place.deviceClass(), place.drive().deviceClass(), status.liveBytes(), free));
+        bytes += status.liveBytes();
+        if (!map.draining().contains(place.disk())) {
+          free +=
+              status.freeBytes() / drive.spaceDivisor(place, status.capacityBytes())
+                  + status.reclaimableBytes();
+        }
       }
+      var first = drive.folders().getFirst();
+      disks.add(new Disk(first.deviceClass(), first.drive().deviceClass(), bytes, free));
     }
     return new Rebuilds(disks, measured);
   }

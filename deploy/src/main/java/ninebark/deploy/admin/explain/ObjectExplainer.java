@@ -2,6 +2,7 @@ package ninebark.deploy.admin.explain;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,11 +25,13 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDamagedException;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.ShardMissingException;
+import ninebark.storagenode.placement.StripeSpread;
 
 /**
  * Reads an object's entry in the index, and the state of its shards on the disks. Threads: safe.
@@ -103,7 +106,23 @@ record ObjectExplainer(
         bytesByTier,
         local.size(),
         ObjectView.LostWith.of(stripes),
-        stripes);
+        stripes,
+        remainingDrives(stripes, map.get().domains().with(List.copyOf(locations.values()))));
+  }
+
+  private static Optional<Integer> remainingDrives(List<Stripe> stripes, FailureDomains tree) {
+    return stripes.stream()
+        .filter(_ -> tree.hasSharedDrives())
+        .map(
+            stripe ->
+                StripeSpread.of(
+                    stripe.shards().stream()
+                        .filter(shard -> shard.state() == ObjectView.State.STORED)
+                        .map(shard -> tree.drive(DiskId.parse(shard.disk())))
+                        .toList(),
+                    stripe.remainingRedundancy()))
+        .map(StripeSpread::survivedDrives)
+        .min(Comparator.naturalOrder());
   }
 
   private Stripe stripe(Extent extent, PlacementGroup group, Map<DiskId, DiskLocation> locations)

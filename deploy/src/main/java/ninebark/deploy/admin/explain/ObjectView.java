@@ -22,6 +22,7 @@ import ninebark.storagenode.units.Amounts;
  *     then only names
  * @param lostWith the smallest sets of disks, nodes and AZs whose loss makes the object unreadable;
  *     empty for an object without stripes
+ * @param remainingDrives the physical drives that may fail now; empty if no disks share a drive
  */
 record ObjectView(
     String bucket,
@@ -37,7 +38,8 @@ record ObjectView(
     Map<String, Long> bytesByTier,
     int stripeCount,
     Optional<LostWith> lostWith,
-    List<Stripe> stripes) {
+    List<Stripe> stripes,
+    Optional<Integer> remainingDrives) {
   private static final int MAX_PRINTED_STRIPES = 50;
   private static final int ID_CHARS = 8;
 
@@ -116,6 +118,13 @@ record ObjectView(
       text.append(Amounts.bytes(inlineBytes) + " are stored in the index, on all its replicas\n");
     }
     lostWith.ifPresent(failures -> text.append(redundancy(failures)));
+    remainingDrives
+        .filter(count -> count >= 0)
+        .ifPresent(
+            count ->
+                text.append(
+                    "but disks share physical drives, of which %d may fail now%n"
+                        .formatted(count)));
     stripes.stream().limit(MAX_PRINTED_STRIPES).forEach(one -> text.append(text(one)));
     if (stripeCount > MAX_PRINTED_STRIPES) {
       text.append(

@@ -78,17 +78,16 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
     return found;
   }
 
-  /** Returns the number of disks that may fail now, counting shards, index and root key. */
+  /** Returns the number of drives that may fail now, counting shards, index and root key. */
   int remainingRedundancy(GroupTolerance shards) {
     return Math.min(
-        shards.remainingRedundancy(), limit().map(Limit::driveCount).orElse(Integer.MAX_VALUE));
+        shards.remainingDrives(), limit().map(Limit::driveCount).orElse(Integer.MAX_VALUE));
   }
 
   /** Returns the explanation if fewer disks may fail than the shards alone would allow. */
   Optional<Finding> explanation(Collection<GroupTolerance> kinds) {
     return limit()
-        .filter(
-            limit -> kinds.stream().anyMatch(one -> one.remainingRedundancy() > limit.driveCount))
+        .filter(limit -> kinds.stream().anyMatch(one -> one.remainingDrives() > limit.driveCount))
         .map(
             limit ->
                 limit.driveCount == 0 && snapshot.hasLocalDisks()

@@ -9,7 +9,7 @@ import ninebark.erasure.durability.Nines;
  * The part of the computed durability that {@code status} shows.
  *
  * @param rebuildTime the time in which the slowest drive would be rebuilt
- * @param figures empty for a single server, which has no AZs
+ * @param figures empty if STANDARD is not stored on the disks
  */
 public record DurabilityStatus(
     Duration rebuildTime, List<Shortfall> belowGoal, Optional<Figures> figures) {
@@ -20,10 +20,12 @@ public record DurabilityStatus(
    * The nines of the storage class STANDARD, for its data as it is stored now.
    *
    * @param nines against failing drives
-   * @param ninesWithAzLoss if AZs can be destroyed too
+   * @param ninesWithAzLoss if AZs can be destroyed too; a single server is one AZ
    * @param advice the way to raise the latter, if it is below the goal
+   * @param drives lines on the drives that were counted, and on what was assumed about them
    */
-  public record Figures(double nines, double ninesWithAzLoss, Optional<String> advice) {}
+  public record Figures(
+      double nines, double ninesWithAzLoss, Optional<String> advice, Optional<String> drives) {}
 
   /**
    * Storage classes that are below their goal even if no shard is missing, and the cheapest way up.

@@ -108,7 +108,11 @@ enum FindingText {
       "see the log of this gateway"),
   LESS_REDUNDANCY(
       Level.WARNING,
-      "some objects in {STANDARD} survive only {1} of the usual {2} disk failures now",
+      "some objects in {STANDARD} survive only {1} of the usual {2} drive failures now",
+      "{wait: missing shards are repaired automatically, or return with their disks}"),
+  FEWER_SHARDS(
+      Level.WARNING,
+      "some objects in {STANDARD} may lack {1 shard} now",
       "{wait: missing shards are repaired automatically, or return with their disks}"),
   AZ_NEEDED(
       Level.WARNING,
@@ -306,7 +310,7 @@ enum FindingText {
   BELOW_GOAL(
       Level.OK,
       "the durability of {STANDARD} is {9.4} nines, below the goal of {11.0}",
-      "{add 1 disk}; see 'ninebark durability --live'"),
+      "{add 1 drive}; see 'ninebark durability --live'"),
   DISKS_SLEEP(
       Level.OK,
       "idle disks may sleep, so a failed drive is only noticed when it is used; the disks were last verified within {3 d}",

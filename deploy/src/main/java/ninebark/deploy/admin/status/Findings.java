@@ -258,7 +258,7 @@ final class Findings {
             .min()
             .orElse(0);
     return snapshot.hasLocalDisks() && left > 0
-        ? "; " + Amounts.count(left, "more disk") + " may fail without data loss"
+        ? "; " + Amounts.count(left, "more drive") + " may fail without data loss"
         : "";
   }
 
@@ -448,7 +448,7 @@ final class Findings {
     if (snapshot.hasLocalDisks() && snapshot.replicas() instanceof Replicas.Single single) {
       return single.mirrors().hasOtherDevices();
     }
-    return snapshot.map().disks().stream().map(snapshot::device).distinct().count() > 1;
+    return snapshot.map().domains().drives().size() > 1;
   }
 
   private void migrating() {
@@ -507,14 +507,17 @@ final class Findings {
               .orElse("bring back the offline disks; missing shards are being repaired"));
     } else if (one.completeCount() < one.groupCount()
         && !(snapshot.hasLocalDisks() && isDiskReported())) {
-      report(
-          FindingText.LESS_REDUNDANCY,
-          classes,
-          snapshot.dataFolders().remainingRedundancy(one),
-          one.kind().scheme().m(),
+      int left = snapshot.dataFolders().remainingRedundancy(one);
+      int missing = one.kind().scheme().m() - one.remainingRedundancy();
+      var remedy =
           withoutRepair()
               .orElse(
-                  "wait: missing shards are repaired automatically, or return with their disks"));
+                  "wait: missing shards are repaired automatically, or return with their disks");
+      if (left < one.usualDrives()) {
+        report(FindingText.LESS_REDUNDANCY, classes, left, one.usualDrives(), remedy);
+      } else {
+        report(FindingText.FEWER_SHARDS, classes, Amounts.count(missing, "shard"), remedy);
+      }
     }
     if (!one.acceptsWrites()) {
       report(FindingText.UPLOADS_FAIL, classes, one.kind().scheme().k() + 1);
@@ -591,7 +594,7 @@ final class Findings {
                 .anyMatch(
                     groups ->
                         !groups.isEmpty()
-                            && FaultTolerance.of(groups, map.disks()).spareShards() < 0);
+                            && FaultTolerance.of(groups, map.domains()).spareShards() < 0);
     return staysUneven
         ? "stop nothing in that AZ; add disks to the smallest AZ, or run 'ninebark rebalance start'"
         : "wait, and stop nothing in that AZ: the data is repaired and rebalanced automatically";

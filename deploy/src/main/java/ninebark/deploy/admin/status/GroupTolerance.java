@@ -15,6 +15,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.HandoffDisks;
+import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.placement.Verification;
 
 /**
@@ -24,6 +25,8 @@ import ninebark.storagenode.placement.Verification;
  * @param completeCount groups that have all their disks and miss no shard
  * @param remainingRedundancy disks that may still fail before the weakest stripe cannot be read;
  *     negative if it cannot be read now
+ * @param remainingDrives the same for physical drives, which is the number that operators see
+ * @param usualDrives the physical drives that may fail while no shard is missing
  * @param acceptsWrites true if at least one group has enough disks for a write
  * @param azs the consequences of each AZ's failure
  */
@@ -32,6 +35,8 @@ record GroupTolerance(
     int groupCount,
     int completeCount,
     int remainingRedundancy,
+    int remainingDrives,
+    int usualDrives,
     boolean acceptsWrites,
     List<AzFailure> azs) {
   /** The state after the failure of one AZ. */
@@ -76,11 +81,24 @@ record GroupTolerance(
         complete++;
       }
     }
+    var tree = snapshot.map().domains();
+    int drives = now;
+    int usualDrives = kind.scheme().m();
+    for (var group : tree.hasSharedDrives() ? groups : List.<PlacementGroup>of()) {
+      usualDrives = Math.min(usualDrives, StripeSpread.complete(group, tree).survivedDrives());
+      for (var spread :
+          StripeSpread.weakest(
+              withQueuedRepairs(group, snapshot), tree, disk -> !snapshot.disk(disk).isIntact())) {
+        drives = Math.min(drives, spread.survivedDrives());
+      }
+    }
     return new GroupTolerance(
         kind,
         groups.size(),
         complete,
         now,
+        drives,
+        usualDrives,
         !takesUploads || acceptsWrites(kind, snapshot, Optional.empty()),
         failures);
   }
@@ -97,15 +115,19 @@ record GroupTolerance(
         : IntStream.range(0, group.disks().size()).mapToObj(group::disksOf).flatMap(List::stream);
   }
 
-  private static int remaining(
-      PlacementGroup group, StatusSnapshot snapshot, Optional<String> failedAz) {
-    // Repairs that this process has queued count at once, before the cluster map contains them.
+  /** Repairs that this process has queued count at once, before the cluster map contains them. */
+  private static PlacementGroup withQueuedRepairs(PlacementGroup group, StatusSnapshot snapshot) {
     var missing = group.missing();
     for (var shards : snapshot.work().missing().getOrDefault(group.id(), Set.of())) {
       missing = missing.withGap(shards);
     }
+    return group.withMissing(missing);
+  }
+
+  private static int remaining(
+      PlacementGroup group, StatusSnapshot snapshot, Optional<String> failedAz) {
     return Verification.remainingRedundancy(
-        group.withMissing(missing),
+        withQueuedRepairs(group, snapshot),
         disk -> !snapshot.disk(disk).isIntact() || isIn(failedAz, disk, snapshot));
   }
 

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.units.Amounts;
@@ -31,6 +32,11 @@ public record MemberStatus(
     removed = Set.copyOf(removed);
     indexAzs = Set.copyOf(indexAzs);
     gatewayAzs = Set.copyOf(gatewayAzs);
+  }
+
+  /** Returns the earlier codes, unless they were found empty. */
+  public Stream<StripeKind> earlierKindsWithData() {
+    return earlierKinds.stream().filter(_ -> earlierBytes > 0);
   }
 
   /**

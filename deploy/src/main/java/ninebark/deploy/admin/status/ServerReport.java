@@ -3,7 +3,6 @@ package ninebark.deploy.admin.status;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,11 +33,7 @@ public record ServerReport(
             .findFirst()
             .orElseThrow()
             .kind();
-    Map<List<String>, Integer> sharers = new HashMap<>();
     Map<String, List<Disk>> nodes = new TreeMap<>();
-    for (var place : snapshot.map().disks()) {
-      sharers.merge(snapshot.device(place), 1, Integer::sum);
-    }
     for (var place : snapshot.map().disks()) {
       var disk = snapshot.disk(place.disk());
       nodes
@@ -52,7 +47,12 @@ public record ServerReport(
                   disk.isReadable(),
                   snapshot.restorations().containsKey(place.disk()),
                   disk.status().usedBytes(),
-                  disk.status().capacityBytes() / sharers.get(snapshot.device(place))));
+                  disk.status().capacityBytes()
+                      / snapshot
+                          .map()
+                          .domains()
+                          .drive(place.disk())
+                          .spaceDivisor(place, disk.status().capacityBytes())));
     }
     return new Summary(
         version,

@@ -210,7 +210,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         new GaugeTable(
             MultiGauge.builder("ninebark.status.remaining.redundancy")
                 .description(
-                    "Disks that may fail before a stripe of a scheme is unreadable; below 0, some"
+                    "Physical drives that may fail before a stripe of a scheme is unreadable; below 0, some"
                         + " objects are"),
             meters);
     missingShards =

@@ -42,7 +42,11 @@ final class StatusReport {
         .append('\n')
         .append(status.hasLocalDisks() ? disks(status) : nodes(status))
         .append('\n')
-        .append(status.durability().map(StatusReport::durability).orElse(""))
+        .append(
+            status
+                .durability()
+                .map(figures -> durability(figures, status.hasLocalDisks()))
+                .orElse(""))
         .append(work(status));
     return text.toString();
   }
@@ -54,12 +58,12 @@ final class StatusReport {
                 "storage classes",
                 "scheme",
                 "the code survives",
-                "disks that may fail now",
+                "drives that may fail now",
                 "uploads")
             : new Table(
                 "storage classes",
                 "scheme",
-                "disks that may fail now",
+                "drives that may fail now",
                 "uploads",
                 "with all disks online");
     var refusals = new StringBuilder();
@@ -78,14 +82,19 @@ final class StatusReport {
         table.row(
             names,
             one.scheme(),
-            now.map(it -> "any %d of %d".formatted(it.parityShards(), one.disks())).orElse("-"),
+            now.map(
+                    it ->
+                        it.usual() == 0
+                            ? "damaged shards"
+                            : "any %d of %d".formatted(it.usual(), one.disks()))
+                .orElse("-"),
             now.map(it -> mayFail(it, "")).orElse("-"),
             uploads);
       } else {
         table.row(
             names,
             one.scheme(),
-            now.map(it -> mayFail(it, " of " + it.parityShards())).orElse("-"),
+            now.map(it -> mayFail(it, " of " + it.usual())).orElse("-"),
             uploads,
             now.map(StatusView.Tolerance::survives).orElse("-"));
       }
@@ -182,9 +191,17 @@ final class StatusReport {
         .formatted(online, status.disks().size());
   }
 
-  private static String durability(DurabilityStatus.Figures figures) {
-    return "durability     %s nines against failing drives, %s if AZs can be destroyed\n"
-            .formatted(new Nines(figures.nines()), new Nines(figures.ninesWithAzLoss()))
+  private static String durability(DurabilityStatus.Figures figures, boolean isSingleServer) {
+    return figures
+            .drives()
+            .map(text -> "drives         " + text.replace("\n", "\n               ") + "\n")
+            .orElse("")
+        + "durability     %s nines against failing drives%s\n"
+            .formatted(
+                new Nines(figures.nines()),
+                isSingleServer
+                    ? ""
+                    : ", " + new Nines(figures.ninesWithAzLoss()) + " if AZs can be destroyed")
         + figures.advice().map(advice -> "               -> " + advice + "\n").orElse("");
   }
 

@@ -233,11 +233,4 @@ record StatusSnapshot(
   boolean isWritable(DiskId id) {
     return disk(id).status().state() == DiskState.UP;
   }
-
-  /** Returns a key that is equal for disks on one device. A disk of unknown device has its own. */
-  List<String> device(DiskLocation place) {
-    var device = place.drive().device();
-    return List.of(
-        hasLocalDisks ? "" : place.node(), device.isEmpty() ? place.disk().toString() : device);
-  }
 }

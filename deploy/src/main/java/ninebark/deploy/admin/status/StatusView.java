@@ -3,13 +3,14 @@ package ninebark.deploy.admin.status;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.storagenode.DiskLocation;
@@ -25,7 +26,7 @@ import ninebark.storagenode.placement.FaultTolerance;
  * device count once.
  *
  * @param rebuildSeconds the time in which the slowest drive would be rebuilt
- * @param durability the nines of a cluster, which are calculated once a minute
+ * @param durability the nines of the store in its present state
  * @param hasLocalDisks true if all disks are in the server that responds, false if storage nodes
  *     have them
  */
@@ -52,7 +53,7 @@ public record StatusView(
    * Storage classes that use the same placement groups, with their tolerance or why they refuse
    * uploads.
    *
-   * @param disks the number of disks in these groups
+   * @param disks the number of physical drives in these groups
    * @param usableBytes the size of further objects that fit; classes on the same disks share it
    */
   record Classes(
@@ -66,8 +67,10 @@ public record StatusView(
   /**
    * @param completeGroups placement groups that miss no disk and no shard
    * @param survives the failures that the groups survive when they are complete
-   * @param remainingRedundancy disks that may fail now before an object becomes unreadable
+   * @param remainingRedundancy physical drives that may fail now before an object becomes
+   *     unreadable
    * @param parityShards the disks that the code alone survives when all groups are complete
+   * @param usualRedundancy the physical drives that it then survives; absent before release 0.3.0
    */
   record Tolerance(
       int groups,
@@ -75,7 +78,12 @@ public record StatusView(
       String survives,
       int remainingRedundancy,
       int parityShards,
-      boolean acceptsWrites) {}
+      boolean acceptsWrites,
+      Optional<Integer> usualRedundancy) {
+    int usual() {
+      return usualRedundancy.orElse(parityShards);
+    }
+  }
 
   /**
    * The replicated index. It lists no replicas and partitions if the only ones are in the server
@@ -192,12 +200,12 @@ public record StatusView(
   }
 
   private static long capacity(StatusSnapshot snapshot) {
-    Map<List<String>, Long> devices = new HashMap<>();
-    for (var place : snapshot.map().disks()) {
-      devices.merge(
-          snapshot.device(place), snapshot.disk(place.disk()).status().capacityBytes(), Math::max);
-    }
-    return devices.values().stream().mapToLong(Long::longValue).sum();
+    return snapshot.map().domains().drives().stream()
+        .mapToLong(
+            drive ->
+                drive.sumOverFileSystems(
+                    place -> snapshot.disk(place.disk()).status().capacityBytes()))
+        .sum();
   }
 
   private static List<Classes> classes(StatusEvaluation now) {
@@ -219,11 +227,10 @@ public record StatusView(
                       .distinct()
                       .collect(Collectors.joining(", then ")),
                   one.refusal(),
-                  one.refusal().isPresent()
-                      ? Optional.empty()
-                      : Optional.of(tolerance(now.kinds().get(one.kind()), now.snapshot())),
+                  one.refusal().isPresent() ? Optional.empty() : Optional.of(tolerance(one, now)),
                   now.snapshot().map().groups(one.kind()).stream()
                       .flatMap(group -> group.disks().stream())
+                      .map(disk -> now.snapshot().map().domains().drive(disk).name())
                       .distinct()
                       .count(),
                   UsableSpace.of(now.snapshot(), one.longTermKind()));
@@ -231,16 +238,33 @@ public record StatusView(
         .toList();
   }
 
-  private static Tolerance tolerance(GroupTolerance groups, StatusSnapshot snapshot) {
+  /** The drives that may fail are those of the weakest code in which the class may have data. */
+  private static Tolerance tolerance(ConfiguredClass one, StatusEvaluation now) {
+    var snapshot = now.snapshot();
+    var groups = now.kinds().get(one.kind());
+    var usual =
+        one.kinds().stream()
+            .map(now.kinds()::get)
+            .min(Comparator.comparingInt(GroupTolerance::usualDrives))
+            .orElseThrow();
+    int remaining =
+        Stream.concat(
+                one.kinds().stream(),
+                snapshot.member().stream().flatMap(MemberStatus::earlierKindsWithData))
+            .map(now.kinds()::get)
+            .mapToInt(snapshot.dataFolders()::remainingRedundancy)
+            .min()
+            .orElseThrow();
     var map = snapshot.map();
-    var survived = FaultTolerance.of(map.groups(groups.kind()), map.disks());
+    var survived = FaultTolerance.of(map.groups(usual.kind()), map.domains());
     return new Tolerance(
         groups.groupCount(),
         groups.completeCount(),
-        snapshot.hasLocalDisks() ? survived.descriptionOfDisks() : survived.description(),
-        snapshot.dataFolders().remainingRedundancy(groups),
+        snapshot.hasLocalDisks() ? survived.descriptionOfDrives() : survived.description(),
+        remaining,
         groups.kind().scheme().m(),
-        groups.acceptsWrites());
+        groups.acceptsWrites(),
+        Optional.of(usual.usualDrives()));
   }
 
   private static Index index(StatusSnapshot snapshot) {

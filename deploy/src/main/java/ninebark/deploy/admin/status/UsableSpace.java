@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -41,25 +40,12 @@ final class UsableSpace {
   private final Map<DiskId, Space> disks = new HashMap<>();
 
   private UsableSpace(StatusSnapshot snapshot) {
-    var devices =
-        snapshot.map().disks().stream()
-            .filter(place -> snapshot.isReadable(place.disk()))
-            .collect(Collectors.groupingBy(snapshot::device));
-    for (var sharers : devices.values()) {
-      for (var place : sharers) {
-        var status = snapshot.disk(place.disk()).status();
-        // Folders on one drive each report all its free space, unless their size is limited.
-        long parts =
-            Math.clamp(
-                Math.round(
-                    (double) status.capacityBytes()
-                        * sharers.size()
-                        / Math.max(1, place.drive().capacityBytes())),
-                1,
-                sharers.size());
-        long free = status.state() == DiskState.FULL ? 0 : status.freeBytes();
-        disks.put(place.disk(), new Space(status.capacityBytes() / parts, free / parts));
-      }
+    var tree = snapshot.map().domains().only(place -> snapshot.isReadable(place.disk()));
+    for (var place : tree.folders()) {
+      var status = snapshot.disk(place.disk()).status();
+      long parts = tree.drive(place.disk()).spaceDivisor(place, status.capacityBytes());
+      long free = status.state() == DiskState.FULL ? 0 : status.freeBytes();
+      disks.put(place.disk(), new Space(status.capacityBytes() / parts, free / parts));
     }
   }
 

@@ -5,13 +5,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ChosenCodes.Schemes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.placement.Placement;
 import ninebark.storagenode.units.Amounts;
@@ -33,7 +37,7 @@ final class ClassPlanner {
   record Kinds(StripeKind upload, StripeKind longTerm) {}
 
   private final NinebarkConfig config;
-  private final Map<Optional<String>, List<DiskLocation>> disks = new HashMap<>();
+  private final Map<Optional<String>, FailureDomains> disks = new HashMap<>();
   private final Map<StripeKind, Placement.Result> samples = new HashMap<>();
   private ClusterMap map;
 
@@ -87,14 +91,65 @@ final class ClassPlanner {
     return choose(name, deviceClass, false);
   }
 
+  /**
+   * Chooses codes that give each shard a physical drive of its own. Machines with a single drive
+   * get the usual codes for their folders instead, which repair damage and take less space than
+   * copies.
+   */
   private Schemes choose(String name, Optional<String> deviceClass, boolean needsSpare) {
-    var choice =
-        new SchemeChoice(
-            disksOf(deviceClass),
-            config,
-            map.codes().isPresent(),
-            needsSpare,
-            scheme -> isPossible(name, scheme, deviceClass, needsSpare));
+    var tree = disksOf(deviceClass);
+    Predicate<Scheme> fits = scheme -> isPossible(name, scheme, deviceClass, needsSpare);
+    boolean isCluster = map.codes().isPresent();
+    var byFolders = new SchemeChoice(tree.folders(), config, isCluster, needsSpare, fits);
+    if (tree.drives().stream().allMatch(drive -> drive.hardware().names().isEmpty())) {
+      return byFolders.usual();
+    }
+    if (!tree.hasSharedDrives()) {
+      return forGoal(name, byFolders);
+    }
+    var isApart =
+        fits.and(
+            scheme ->
+                sample(new StripeKind(scheme, deviceClass, Optional.empty()))
+                        instanceof Placement.Result.Placed(_, var sample)
+                    && sample.drives() == scheme.m());
+    var byDrives = new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, isApart);
+    var wanted =
+        tree.dividesSingleDrives() || !isApart.test(byDrives.usual().upload())
+            ? byFolders.usual()
+            : forGoal(name, byDrives);
+    Predicate<Schemes> isPlaced =
+        schemes ->
+            Stream.of(schemes.upload(), schemes.longTerm())
+                .allMatch(
+                    scheme -> hasGroups(new StripeKind(scheme, deviceClass, Optional.empty())));
+    if (map.groups().isEmpty() || isPlaced.test(wanted)) {
+      return wanted;
+    }
+    // Other codes need room that a store may lack, so it keeps those that it chose by folders.
+    return Stream.of(forGoal(name, byFolders), byFolders.usual())
+        .filter(isPlaced)
+        .findFirst()
+        .orElse(wanted);
+  }
+
+  /** Returns one disk for each drive, with the size of the whole drive. */
+  private static List<DiskLocation> wholeDrives(FailureDomains tree) {
+    return tree.oneFolderPerDrive().stream()
+        .map(
+            disk ->
+                disk.withDrive(
+                    new Drive(
+                        "",
+                        "",
+                        "",
+                        "",
+                        disk.drive().deviceClass(),
+                        tree.drive(disk.disk()).capacityBytes())))
+        .toList();
+  }
+
+  private Schemes forGoal(String name, SchemeChoice choice) {
     double goal = config.durability().goal(name);
     return config.classes().get(name).archive().isPresent()
         ? choice.chooseForArchive(goal)
@@ -110,7 +165,8 @@ final class ClassPlanner {
   private boolean hasSpare(StripeKind kind) {
     return (sample(kind) instanceof Placement.Result.Placed(_, var sample)
             && sample.spareShards() > 0)
-        || (hasGroups(kind) && FaultTolerance.of(map.groups(kind), map.disks()).spareShards() > 0);
+        || (hasGroups(kind)
+            && FaultTolerance.of(map.groups(kind), map.domains()).spareShards() > 0);
   }
 
   /** Returns true if new groups of a scheme on all disks would survive the loss of an AZ. */
@@ -136,7 +192,7 @@ final class ClassPlanner {
           case Placement.Result.Refused(var reason) -> Optional.of(reason);
         };
     if (shortfall.isPresent() && hasGroups) {
-      shortfall = FaultTolerance.of(map.groups(kind), map.disks()).shortfall(demand);
+      shortfall = FaultTolerance.of(map.groups(kind), map.domains()).shortfall(demand);
     }
     var own = requirement(storageClass, kind.scheme());
     return shortfall.map(
@@ -169,7 +225,7 @@ final class ClassPlanner {
   }
 
   private int usualGroupCount(StripeKind kind) {
-    return Placement.defaultGroupCount(disksOf(kind.deviceClass()).size(), kind.scheme());
+    return Placement.defaultGroupCount(disksOf(kind.deviceClass()).folders().size(), kind.scheme());
   }
 
   private Placement.Result sample(StripeKind kind) {
@@ -188,8 +244,9 @@ final class ClassPlanner {
         Placement.Demand.NOTHING);
   }
 
-  private List<DiskLocation> disksOf(Optional<String> deviceClass) {
-    return disks.computeIfAbsent(deviceClass, _ -> ClusterPlan.disksOf(map, deviceClass));
+  private FailureDomains disksOf(Optional<String> deviceClass) {
+    return disks.computeIfAbsent(
+        deviceClass, _ -> map.domains().with(ClusterPlan.disksOf(map, deviceClass)));
   }
 
   private static Placement.Demand requirement(StorageClassConfig storageClass, Scheme scheme) {

@@ -359,19 +359,24 @@ public final class ClusterPlan {
   private static String description(
       ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks) {
     var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
-    return (hasLocalDisks ? "%s%s of %d%s%s." : "%s%s on %d disks%s%s.")
+    int driveCount = map.domains().with(disksOf(map, upload.deviceClass())).drives().size();
+    var among = hasLocalDisks ? " of " + driveCount : " on " + driveCount + " drives";
+    return "%s%s%s%s%s."
         .formatted(
             upload.deviceClass().map(label -> "On " + label + ": ").orElse(""),
             tolerance(map, upload, hasLocalDisks),
-            disksOf(map, upload.deviceClass()).size(),
+            driveCount == 1 ? "" : among,
             later.equals(upload) ? "" : "; after a day " + tolerance(map, later, hasLocalDisks),
             upload.compression().isPresent() ? "; data is compressed" : "");
   }
 
   private static String tolerance(ClusterMap map, StripeKind kind, boolean hasLocalDisks) {
-    var survived = FaultTolerance.of(map.groups(kind), map.disks());
+    if (map.activeDomains().drives().size() == 1) {
+      return kind.scheme() + " survives " + Amounts.count(kind.scheme().m(), "damaged shard");
+    }
+    var survived = FaultTolerance.of(map.groups(kind), map.domains());
     return kind.scheme()
         + " "
-        + (hasLocalDisks ? survived.descriptionOfDisks() : survived.description());
+        + (hasLocalDisks ? survived.descriptionOfDrives() : survived.description());
   }
 }

@@ -123,7 +123,7 @@ public final class SchemeChoice {
   private final Map<Scheme, Double> longTermLosses = new HashMap<>();
 
   /**
-   * @param disks the disks that the class may use
+   * @param disks the disks that the class may use, each of which counts as a drive
    * @param isCluster true if storage nodes share the work of a rebuild
    * @param needsSpare true if the schemes must survive the loss of an AZ and one more disk
    * @param canBePlaced returns true if these disks can provide a scheme, with the spare if needed
@@ -147,10 +147,15 @@ public final class SchemeChoice {
             .toList();
   }
 
+  /** Returns the usual schemes for these disks, whatever their durability. */
+  Schemes usual() {
+    return new Schemes(firstPossible(candidates.upload), firstPossible(candidates.longTerm));
+  }
+
   /** Returns the cheapest schemes that reach the goal, or else the most durable ones. */
   Schemes choose(double goalNines) {
-    var usual = new Schemes(firstPossible(candidates.upload), firstPossible(candidates.longTerm));
-    if (isOneDrive() || !isPossible(usual.upload())) {
+    var usual = usual();
+    if (!isPossible(usual.upload())) {
       return usual;
     }
     var best = usual;
@@ -168,7 +173,7 @@ public final class SchemeChoice {
   /** Returns the same for rarely read data, for which a scheme of any width may save more space. */
   Schemes chooseForArchive(double goalNines) {
     var usual = choose(goalNines);
-    if (isOneDrive() || usual.longTerm().equals(WIDEST)) {
+    if (usual.longTerm().equals(WIDEST)) {
       return usual;
     }
     return IntStream.rangeClosed(2, WIDEST.m())
@@ -214,16 +219,6 @@ public final class SchemeChoice {
                     .filter(upload -> upload.m() < longTerm.m() || upload.equals(longTerm))
                     .map(upload -> new Schemes(upload, longTerm)))
         .toList();
-  }
-
-  /** Returns true if all disks fail together, so that no scheme helps. */
-  private boolean isOneDrive() {
-    return disks.stream()
-            .map(disk -> List.of(disk.drive().device(), disk.drive().serial()))
-            .distinct()
-            .limit(2)
-            .count()
-        <= 1;
   }
 
   private Scheme firstPossible(List<Scheme> schemes) {

@@ -190,19 +190,23 @@ public final class HardwareSimulation {
     private final int width;
     private final IdentityHashMap<Failure, Long> missingByFailure = new IdentityHashMap<>(4);
     private final Map<Integer, Long> corruptByStripe = new HashMap<>();
+    private final Map<Drive, Long> shardsByDrive = new HashMap<>();
     private long missing;
     private double busyUntil;
 
     GroupState(Group group) {
       this.group = group;
       this.width = group.drives.size();
+      for (int shard = 0; shard < width; shard++) {
+        shardsByDrive.merge(group.drives.get(shard), 1L << shard, Long::sum);
+      }
     }
 
     /** Returns false if the drives held no shard, because their rebuild had not ended. */
     boolean loseShardsOn(List<Drive> drives, Failure failure, double repairTime) {
       long shards = 0;
-      for (int shard = 0; shard < width; shard++) {
-        shards |= drives.contains(group.drives.get(shard)) ? 1L << shard : 0;
+      for (var drive : drives) {
+        shards |= shardsByDrive.getOrDefault(drive, 0L);
       }
       if ((shards & ~missing) == 0) {
         return false;

@@ -86,7 +86,8 @@ class LargeDrivesTest {
             3,
             CONFIG.snapshots().interval(),
             false,
-            new LiveClaims.Reencoding(timeInUploadCode, Set.of()));
+            new LiveClaims.Reencoding(timeInUploadCode, Set.of()),
+            List.of());
     var index = new MemoryIndex();
     return new DurabilityMonitor(
         _ -> snapshot,
@@ -151,7 +152,7 @@ class LargeDrivesTest {
   @Test
   void a_class_below_its_goal_gets_the_cheapest_way_up() throws Exception {
     assertThat(advice(filled(drives(4, DeviceClass.HDD, 16), 50)))
-        .startsWith("add 1 disk and set the scheme of the class to RS(2,3)");
+        .startsWith("add 1 drive and set the scheme of the class to RS(2,3)");
     var map = drives(8, DeviceClass.HDD, 8);
     durability = durability.withReplacementTime(Duration.ofDays(7));
     assertThat(advice(filled(map, 50))).contains("replace a failed one within 24 h");

@@ -17,7 +17,10 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.erasure.Scheme;
+import ninebark.erasure.durability.Claim;
 import ninebark.erasure.durability.ClosedForm;
+import ninebark.erasure.durability.ExactChain;
+import ninebark.erasure.durability.Fleet;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.backend.StorageClasses.StorageClass;
 import ninebark.gateway.services.admin.AdminJson;
@@ -77,7 +80,8 @@ class LiveClaimsTest {
         3,
         Duration.ofMinutes(10),
         true,
-        LiveClaims.Reencoding.ON_TIME);
+        LiveClaims.Reencoding.ON_TIME,
+        List.of());
   }
 
   private static LiveClaims.ClassClaim claim(LiveClaims.Snapshot snapshot) {
@@ -103,7 +107,8 @@ class LiveClaimsTest {
               3,
               Duration.ofMinutes(10),
               true,
-              LiveClaims.Reencoding.ON_TIME);
+              LiveClaims.Reencoding.ON_TIME,
+              List.of());
       var weaker = claim(snapshot);
       assertThat(weaker.nines()).isLessThan(offline.nines());
       assertThat(weaker.missingShards()).isEqualTo(missing);
@@ -156,7 +161,8 @@ class LiveClaimsTest {
             1,
             Duration.ofMinutes(10),
             true,
-            LiveClaims.Reencoding.ON_TIME);
+            LiveClaims.Reencoding.ON_TIME,
+            List.of());
     double tenMinutes = 10 / (365.25 * 24 * 60);
     assertThat(LiveClaims.of(single, classes, CONFIG).getFirst().nines().value())
         .isCloseTo(-Math.log10(0.016 * tenMinutes), within(0.01));
@@ -185,7 +191,8 @@ class LiveClaimsTest {
             3,
             Duration.ofMinutes(10),
             true,
-            LiveClaims.Reencoding.ON_TIME);
+            LiveClaims.Reencoding.ON_TIME,
+            List.of());
     assertThat(claim(fatal).ninesWithAzLoss().orElseThrow().value())
         .isCloseTo(-Math.log10(1e-4), within(0.1));
   }
@@ -216,7 +223,8 @@ class LiveClaimsTest {
             3,
             Duration.ofMinutes(10),
             true,
-            new LiveClaims.Reencoding(Duration.ofDays(1), earlier));
+            new LiveClaims.Reencoding(Duration.ofDays(1), earlier),
+            List.of());
     var classes = StorageClasses.of(Map.of("STANDARD", Scheme.rs(7, 5)));
     return new GoalAdvice(snapshot, LiveClaims.of(snapshot, classes, config).getFirst(), config);
   }
@@ -248,9 +256,10 @@ class LiveClaimsTest {
 
   @Test
   void the_failure_rate_depends_more_on_measurements_the_longer_they_are() {
-    assertThat(LiveClaims.diskRate(measured(1, 0, Duration.ZERO), CONFIG).perYear())
+    assertThat(LiveClaims.diskRate(snapshot(measured(1, 0, Duration.ZERO)), CONFIG).perYear())
         .isCloseTo(1.6 / 101, within(1e-9));
-    assertThat(LiveClaims.diskRate(measured(900, 90, Duration.ofHours(1)), CONFIG).perYear())
+    assertThat(
+            LiveClaims.diskRate(snapshot(measured(900, 90, Duration.ofHours(1))), CONFIG).perYear())
         .isCloseTo(91.6 / 1000, within(1e-9));
   }
 
@@ -284,7 +293,8 @@ class LiveClaimsTest {
             3,
             Duration.ofMinutes(10),
             true,
-            LiveClaims.Reencoding.ON_TIME);
+            LiveClaims.Reencoding.ON_TIME,
+            List.of());
     assertThat(
             claim(snapshot)
                 .first()
@@ -330,7 +340,8 @@ class LiveClaimsTest {
             3,
             Duration.ofMinutes(10),
             true,
-            LiveClaims.Reencoding.ON_TIME);
+            LiveClaims.Reencoding.ON_TIME,
+            List.of());
     var flash = new StripeKind(Scheme.rs(6, 2), Optional.of("flash"), Optional.empty());
     var claims =
         LiveClaims.of(
@@ -367,16 +378,20 @@ class LiveClaimsTest {
                     new LiveClaims.BucketSize("many", 1_000_000, 1L << 40)),
                 claims,
                 4 << 20,
-                Duration.ofMinutes(10))
+                snapshot(NOTHING),
+                CONFIG)
             .orElseThrow();
     assertThat(worst.name()).isEqualTo("many");
     assertThat(worst.maxStripes()).isEqualTo(1_000_000 + (1 << 18));
     var encoding = claims.getFirst().first();
-    // Each group, and each ten minutes of the index, is lost as a whole.
-    double loss =
-        encoding.claim().lossPerStripeYear() * encoding.groupCount()
-            + claims.getFirst().indexLossPerYear() * 8766 * 6;
-    assertThat(worst.stripesPerLoss() * loss / claims.getFirst().lossPerYear())
+    // Corruption strikes single stripes, but each ten minutes of the index are lost as a whole.
+    var fleet = new Fleet((double) worst.maxStripes(), 1, 1);
+    double ofShards =
+        Claim.of(encoding.claim().assumptions().withFleet(fleet), new ExactChain())
+            .lossEventsPerYear();
+    double loss = ofShards + claims.getFirst().indexLossPerYear() * 8766 * 6;
+    assertThat(ofShards).isGreaterThan(1000 * encoding.lossPerYear());
+    assertThat(worst.stripesPerLoss() * ofShards / claims.getFirst().lossPerYear())
         .as("how often times how much is the mean")
         .isCloseTo(worst.maxStripes(), within(0.1));
     assertThat(worst.nines().value()).isCloseTo(-Math.log10(loss), within(0.001));
@@ -385,7 +400,8 @@ class LiveClaimsTest {
                 List.of(new LiveClaims.BucketSize("empty", 0, 0)),
                 claims,
                 4 << 20,
-                Duration.ofMinutes(10)))
+                snapshot(NOTHING),
+                CONFIG))
         .isEmpty();
   }
 

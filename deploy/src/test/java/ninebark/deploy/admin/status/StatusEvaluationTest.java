@@ -280,7 +280,7 @@ class StatusEvaluationTest {
             new Finding(
                 Finding.Level.WARNING,
                 "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
-                    + " mounted; 1 more disk may fail without data loss",
+                    + " mounted; 1 more drive may fail without data loss",
                 "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'"));
     assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty())))
         .containsPattern("any 2 of 8 +1 +work")
@@ -979,7 +979,10 @@ class StatusEvaluationTest {
                         List.of(below),
                         Optional.of(
                             new DurabilityStatus.Figures(
-                                13.29, 8.47, Optional.of("only a second site")))));
+                                13.29,
+                                8.47,
+                                Optional.of("only a second site"),
+                                Optional.empty()))));
     assertThat(StatusReport.of(StatusView.of("", evaluated(), Optional.empty())))
         .startsWith("OK")
         .contains(

@@ -109,7 +109,7 @@ class ClusterPlanTest {
         .extracting(group -> group.scheme())
         .contains(Scheme.rs(6, 2), Scheme.rs(10, 4));
     var codes =
-        "  RS(6,2) survives any 2 disks, or 1 node, or 1 AZ on 16 disks; after a day RS(10,4) survives any 4 disks, or 1 node, or 1 AZ";
+        "  RS(6,2) survives any 2 drives, or 1 node, or 1 AZ on 16 drives; after a day RS(10,4) survives any 4 drives, or 1 node, or 1 AZ";
     assertThat(
             ClusterPlan.sentences(
                 map, ClusterPlan.classes(map, config), false, _ -> Optional.empty()))

@@ -140,14 +140,14 @@ class MixedDrivesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"a, b, 'RS(5,3)'", "127.0.0.1, localhost, 'RS(6,2)'"})
+  @CsvSource({"true, 'RS(5,3)'", "false, 'RS(1,1)'"})
   void equal_device_names_on_different_machines_are_different_drives(
-      String one, String other, String scheme) throws Exception {
-    configure(
-        "cluster: {nodes: [{name: node-0, address: '%s:1'}, {name: node-1, address: '%s:2'}]}"
-            .formatted(one, other));
-    insert(0, 8).replaceAll(disk -> disk.withDrive(drive(0, DeviceClass.HDD, 8 * TB)));
-    assertThat(ClusterPlan.classes(first(0, 0), config).kind("STANDARD")).hasToString(scheme);
+      boolean isCluster, String scheme) throws Exception {
+    insert(0, 8)
+        .replaceAll(
+            disk -> disk.withDrive(drive(disks.indexOf(disk) / 4, DeviceClass.HDD, 8 * TB)));
+    assertThat(ClusterPlan.standard(disks, config, isCluster).classes().kind("STANDARD"))
+        .hasToString(scheme);
   }
 
   @Test

@@ -34,14 +34,15 @@ class VolumeLayoutTest {
     var mounts =
         new ArrayList<>(
             List.of(
-                new Drives.Mount("0:1", "/", "/", "overlay"),
+                new Drives.Mount("0:1", "/", "/", "overlay", ""),
                 new Drives.Mount(
                     "8:1",
                     "/docker/volumes/" + "a".repeat(64) + "/_data",
                     "/var/lib/ninebark",
-                    "sda")));
+                    "sda",
+                    "")));
     for (var place : List.of(mounted.split(" "))) {
-      mounts.add(new Drives.Mount("8:1", "/docker/volumes/mine/_data", place, "sda"));
+      mounts.add(new Drives.Mount("8:1", "/docker/volumes/mine/_data", place, "sda", ""));
     }
     assertThat(
             new ContainerVolumes(mounts, Path.of("/var/lib/ninebark")).choose(configured, isNamed))
@@ -54,8 +55,8 @@ class VolumeLayoutTest {
       Path configured, boolean isNamed) {
     var mounts =
         List.of(
-            new Drives.Mount("8:1", "/", "/", "sda"),
-            new Drives.Mount("8:17", "/", "/data", "sdb"));
+            new Drives.Mount("8:1", "/", "/", "sda", ""),
+            new Drives.Mount("8:17", "/", "/data", "sdb", ""));
     assertThat(new ContainerVolumes(mounts, volume).choose(configured, isNamed))
         .isEqualTo(configured);
   }

@@ -102,6 +102,9 @@ function Tile({disk, isLocal, onOpen}) {
 
 // One disk
 
+/** Returns the serial numbers among the names of a drive's hardware. */
+const serial = drive => drive.serial.split(';')[0].split(' + ').filter(name => !name.includes(':')).join(' + ');
+
 /** Says what the loss of a disk means, or would mean. */
 function meaning({state, failed, remainingRedundancy: left}) {
   const isLost = state === 'offline' || failed;
@@ -129,7 +132,7 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
     ${disk.isNodeDown && html`<p>Its node ${disk.node} is offline, so there is no need to replace this drive. Start the node, or mark the whole node as failed.</p>`}
     ${disk.givenUp && html`<p>Unless this disk returns, the store begins to restore its data on other disks at ${time(disk.givenUp)}.</p>`}
     ${fault === REPLACED && html`<div class="stack"><h3>Replace the drive now</h3><ol class="steps">
-      ${isMounted ? html`<li>Unmount <code>${folder}</code> and remove the drive${drive.serial && ` with the serial number ${drive.serial}`}.</li>
+      ${isMounted ? html`<li>Unmount <code>${folder}</code> and remove the drive${serial(drive) && ` with the serial number ${serial(drive)}`}.</li>
         <li>Insert the new drive, create a file system on it, and mount it at <code>${folder}</code>.</li>`
       : html`<li>Empty <code>${folder}</code>, or mount an empty file system there.</li>`}
       <li>The store finds it by itself, and restores the data.</li></ol></div>`}
@@ -139,7 +142,8 @@ function Disk({disk, isLocal, mayManage, onChange, onClose}) {
     <dl class="facts">
       ${!isLocal && html`<dt>place</dt><dd>${disk.node}, ${disk.az}</dd>`}
       <dt>folder</dt><dd><code>${drive.folder || '–'}</code></dd>
-      <dt>device</dt><dd>${drive.device || '–'}${drive.serial && `, serial ${drive.serial}`}, ${disk.deviceClass}</dd>
+      ${disk.disksOnDrive > 1 && html`<dt>shared drive</dt><dd>If its physical drive fails, ${disk.disksOnDrive} disks fail together.</dd>`}
+      <dt>device</dt><dd>${drive.device || '–'}${serial(drive) && `, serial ${serial(drive)}`}, ${disk.deviceClass}</dd>
       <dt>used</dt><dd>${disk.capacityBytes ? `${bytes(disk.usedBytes)} of ${bytes(disk.capacityBytes)}` : 'unknown'}</dd>
       <dt>damaged shards</dt><dd>${disk.damaged ? `${disk.damaged} found since the start, and repaired` : 'none found'}</dd>
     </dl>
@@ -244,8 +248,8 @@ function MayFail({classes}) {
   return html`<section class="panel"><h2>What may fail now</h2>
     <${Table} caption="What may fail now" rows=${classes.map((one, key) => ({...one, key}))} columns=${[
       {name: 'storage classes', of: namesOf},
-      {name: 'disks', of: one => one.tolerance ? html`<${State} level=${levelOf(one.tolerance)}>
-        ${one.tolerance.remainingRedundancy < 0 ? 'some objects are unreadable' : `any ${one.tolerance.remainingRedundancy}`}<//>` : one.refusal},
+      {name: 'drives', of: one => one.tolerance ? html`<${State} level=${levelOf(one.tolerance)}>
+        ${one.tolerance.remainingRedundancy < 0 ? 'some objects are unreadable' : one.tolerance.remainingRedundancy === 0 ? 'none' : `any ${one.tolerance.remainingRedundancy}`}<//>` : one.refusal},
       {name: 'when all disks are healthy', of: one => one.tolerance?.survives.replace('survives ', '') ?? ''},
     ]} />
     <${Source} command="status" metrics=${['status_remaining_redundancy']} />

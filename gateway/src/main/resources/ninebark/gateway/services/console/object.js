@@ -210,6 +210,7 @@ function Redundancy({object}) {
   return html`<p><${State} level=${level}>${left < 0
       ? 'It cannot be read until offline disks are back.'
       : `${count(left, 'more disk')} may fail now without loss.`}<//></p>
+    ${object.remainingDrives >= 0 && html`<p>But disks share physical drives, of which ${object.remainingDrives} may fail now.</p>`}
     ${disks.count > 0 && html`<p class="quiet">${
       object.hasLocalDisks ? `It survives the failure of any ${count(disks.count - 1, 'disk')}.`
       : `It survives the failure of any ${count(disks.count - 1, 'disk')}, ${count(nodes.count - 1, 'node')} or ${count(azs.count - 1, 'availability zone')}. `

@@ -99,9 +99,9 @@ function Capacity({status}) {
 /** Returns the names of storage classes that are stored alike. */
 export const namesOf = ({names}) => (names.length > 3 ? `${names[0]} and ${names.length - 1} more` : names.join(', '));
 
-/** Returns how much it matters that fewer disks may fail than usually. */
-export const levelOf = ({remainingRedundancy, parityShards}) =>
-  remainingRedundancy < 1 ? 'critical' : remainingRedundancy < parityShards ? 'warning' : 'ok';
+/** Returns how much it matters that fewer drives may fail than usually. */
+export const levelOf = ({remainingRedundancy, usualRedundancy, completeGroups, groups}) =>
+  remainingRedundancy < Math.min(1, usualRedundancy) ? 'critical' : remainingRedundancy < usualRedundancy || completeGroups < groups ? 'warning' : 'ok';
 
 const tenths = nines => nines === undefined ? '–' : (Math.floor(nines * 10) / 10).toFixed(1);
 
@@ -116,15 +116,16 @@ function Durability({status, live}) {
   return html`<section class="panel"><h2>Storage classes</h2>
     <${Table} caption="Storage classes" rows=${local.filter(one => one.names.length > 0)} columns=${[
       {name: 'class', of: namesOf},
-      {name: 'disks that may fail now', number: true, of: one => one.tolerance
+      {name: 'drives that may fail now', number: true, of: one => one.tolerance
         ? html`<${State} level=${levelOf(one.tolerance)}>
-            <${To} page="cluster">${one.tolerance.remainingRedundancy} of ${one.tolerance.parityShards}<//><//>`
+            <${To} page="cluster">${one.tolerance.usualRedundancy > 0 ? `${one.tolerance.remainingRedundancy} of ${one.tolerance.usualRedundancy}` : 'none'}<//><//>`
         : one.refusal},
       {name: 'nines', number: true, of: one => tenths(nines.get(one.names[0])?.nines)},
       {name: 'nines when full', number: true, of: one => tenths(nines.get(one.names[0])?.ninesWhenFull)},
     ]} />
     ${standard?.ninesWithAzLoss !== undefined && html`<p>These nines count failing drives. If availability zones can be destroyed too, STANDARD has <strong>${tenths(standard.ninesWithAzLoss)}</strong>. ${standard.adviceForAzLoss && sentence(standard.adviceForAzLoss)}</p>`}
     ${live.data?.remoteClasses.map(name => html`<p>${name} is a remote tier. It keeps one copy at its provider, so Ninebark calculates no nines for it.</p>`)}
+    ${status.durability?.drives && html`<p class="quiet">${status.durability.drives.split('\n').map(sentence).join(' ')}</p>`}
     <p class="quiet">N nines mean that a stripe is lost within a year with a probability of 1 in 10^N.
       ${lab && html` <a href=${lab} target="_blank">Open these numbers in the durability lab</a>`}</p>
     <${Source} command="durability --live --explain" metrics=${['durability_nines', 'status_remaining_redundancy']} />
