@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -241,7 +242,9 @@ final class RecoverCommand extends CommandGroup {
         var without = offline == null ? Set.<String>of() : Set.copyOf(offline);
         var nodes =
             RecoveryNodes.await(
-                resources.add(identity.connect(without, meters)), ClusterIdentity.START_TIMEOUT);
+                resources.add(identity.connect(without, meters)),
+                without::contains,
+                ClusterIdentity.START_TIMEOUT);
         var disks = resources.add(nodes.all());
 
         var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
@@ -374,7 +377,10 @@ final class RecoverCommand extends CommandGroup {
       Disks disks;
       if (membership.isPresent()) {
         var nodes = resources.add(membership.get().connect(lost, meters));
-        var connected = RecoveryNodes.await(nodes, ClusterIdentity.START_TIMEOUT);
+        var givenUp = new HashSet<>(lost);
+        membership.get().machines().removed().forEach(one -> givenUp.add(one.name()));
+        var connected =
+            RecoveryNodes.await(nodes, givenUp::contains, ClusterIdentity.START_TIMEOUT);
         disks = resources.add(connected.all());
         connect = connected;
       } else {
@@ -383,7 +389,7 @@ final class RecoverCommand extends CommandGroup {
             resources.add(
                 LocalDisks.open(
                     data.root(), data.cluster(), locations, config.disk(), memory, meters));
-        connect = new RecoveryNodes(disks, locations);
+        connect = new RecoveryNodes(disks, locations, _ -> true);
       }
       var cipher = new DataCipher(data.rootKey(config, environment).require(() -> {}));
       var recovery =

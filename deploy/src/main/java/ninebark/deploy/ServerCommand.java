@@ -314,9 +314,11 @@ final class ServerCommand implements Callable<Integer> {
   /** Runs a store until it must end. Returns false if it must start again. */
   private boolean serveUntilEnd(NinebarkConfig settings, StopSignal signal) throws Exception {
     var failure = new FailureHandler(signal);
-    var growing = new Store.Growing(joinOptions, signal::restart);
+    var hasStarted = new AtomicBoolean();
+    var growing = new Store.Growing(joinOptions, () -> restart(signal, hasStarted.get()));
     try (var process =
         ServerProcess.start(settings, growing, environment, InstantSource.system(), failure)) {
+      hasStarted.set(true);
       signal.listen();
       switch (process) {
         case Store store -> {
@@ -340,6 +342,18 @@ final class ServerCommand implements Callable<Integer> {
         }
       }
       return isStopping;
+    }
+  }
+
+  /** A start may wait for the other members for ever, so it cannot be asked to finish first. */
+  private void restart(StopSignal signal, boolean hasStarted) {
+    // With a named address, only the first join asks for a restart, at the very end of a start.
+    if (hasStarted || joinOptions.address().isPresent()) {
+      signal.restart();
+    } else {
+      signal.fail(
+          new IOException(
+              "this machine's place in its cluster has changed during its start; start it again"));
     }
   }
 

@@ -187,6 +187,11 @@ class RolesAndAddressesTest {
     var options = machines.optionsOf(founders);
     options.replaceAll((_, own) -> new HashMap<>(own));
     options.values().forEach(own -> own.put(JoinOptions.REJOIN_VARIABLE, "true"));
+    // The operator first forgets a machine.
+    var forgotten = options.remove("s2");
+    options
+        .get("g1")
+        .compute(JoinOptions.PEERS_VARIABLE, (_, all) -> all.substring(0, all.lastIndexOf(',')));
     var starts =
         new FutureTask<Void>(
             () -> {
@@ -195,6 +200,11 @@ class RolesAndAddressesTest {
             });
     Thread.ofPlatform().daemon().start(starts);
     await(() -> starts.isDone() || ClusterIdentity.existsIn(folder.resolve("g1")));
+    assertThat(
+            CommandOutput.withExitCode(
+                new RecoverCommand(), List.of("index", "--data=" + folder.resolve("g1"))))
+        .contains("the index has data on s2");
+    machines.start("s2", forgotten);
     command("g1", "recover", "index");
     starts.get();
 
@@ -263,6 +273,11 @@ class RolesAndAddressesTest {
 
   private void assertLockedOutAfterRemoval(String name) throws Exception {
     machines.stop(name);
+    await(
+        () ->
+            Pattern.compile(name + " (is offline|has not responded)")
+                .matcher(machines.pages("a").json("/status").get("findings").toString())
+                .find());
     assertLockedOut(name, () -> command("a", "node", "remove", name));
   }
 

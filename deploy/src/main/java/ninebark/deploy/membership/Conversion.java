@@ -56,7 +56,13 @@ record Conversion(DataFolder folder, ConfiguredProcess process, JoinOptions opti
     }
     requireRole(ProcessRole.STORAGE, folder.root().resolve(NODE_DISKS));
     requireRole(ProcessRole.INDEX, folder.index());
-    if (options.az().filter(az -> !az.equals(process.az())).isPresent()
+    if (options
+            .az()
+            .filter(
+                az ->
+                    !az.equals(process.az())
+                        && !options.roles().equals(Set.of(ProcessRole.GATEWAY)))
+            .isPresent()
         || options.name().filter(name -> !name.equals(process.name())).isPresent()) {
       throw new NotAdmittedException(
           "this process is %s in %s; its name and its AZ cannot change"
@@ -79,7 +85,7 @@ record Conversion(DataFolder folder, ConfiguredProcess process, JoinOptions opti
     var address = options.address().orElseThrow();
     return new Applicant(
         process.name(),
-        Optional.of(process.az()),
+        options.az().or(() -> Optional.of(process.az())),
         address.getHostString(),
         address.getPort(),
         true,

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
@@ -15,7 +16,6 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.ReplicaMembership;
-import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -92,20 +92,21 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
     }
   }
 
-  /** Makes a replica reconnect to each of its peers that moves. */
-  public static void followMoves(Member member, SelfRepairingIndex replica) {
-    var versions = new HashMap<String, Long>();
-    member
-        .file()
-        .onList(
-            list -> {
-              for (var peer : list.members(ProcessRole.INDEX)) {
-                if (peer.version() > versions.getOrDefault(peer.key(), 0L)) {
-                  versions.put(peer.key(), peer.version());
-                  Thread.startVirtualThread(() -> replica.reconnect(peer.name()));
-                }
-              }
-            });
+  /**
+   * Reports the name of each replica that is found at another address than before. That includes a
+   * converted replica, which the Raft log names before the list has it.
+   */
+  public static Consumer<Machines> onMove(Consumer<String> reconnect) {
+    var lastAddresses = new HashMap<String, String>();
+    return list -> {
+      for (var peer : list.members(ProcessRole.INDEX)) {
+        var last = lastAddresses.getOrDefault(peer.key(), peer.replica().address());
+        lastAddresses.put(peer.key(), peer.indexAddress());
+        if (!last.equals(peer.indexAddress())) {
+          reconnect.accept(peer.name());
+        }
+      }
+    };
   }
 
   public void start() {

@@ -34,7 +34,7 @@ public record InvitationView(
         .formatted(
             stores ? "the folders of its empty drives" : "an empty data folder",
             token,
-            stores ? "DRIVE..." : "--data DIR",
+            stores ? "DRIVE..." : "--data DIR --roles " + ProcessRole.describe(granted),
             granted.contains(ProcessRole.GATEWAY)
                 ? "Add --listen or --config as on this machine, because otherwise it serves S3 only on localhost."
                 : "Add --az NAME if it may fail together with other machines, because otherwise it is an AZ of its own.",

@@ -10,12 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.trust.MemberPort;
@@ -39,11 +41,15 @@ final class ListExchange {
   /** A member that keeps a request waiting must not delay the news from the others for long. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+  private static final int POLLS_PER_WARNING = 30;
+
   private final MembershipFile file;
   private final List<InetSocketAddress> namedPeers;
 
   /** The version of this machine's entry that each member has received, by that member's key. */
   private final Map<String, Long> announced = new HashMap<>();
+
+  private long silentPollCount;
 
   /** A member, and an address at which it may be. */
   private record Contact(Machine member, InetSocketAddress address) {}
@@ -103,8 +109,23 @@ final class ListExchange {
         .flatMap(MemberReply::machines)
         .filter(own::equals)
         .isEmpty()) {
-      var _ = askAll();
+      if (askAll().isEmpty() && !file.get().self().holdsKeys()) {
+        if (++silentPollCount % POLLS_PER_WARNING == 0) {
+          LOG.warn(
+              "no gateway or index replica responds, so this machine would not learn of removed members. If they have moved or were replaced, see 'New addresses' in deploy/docs/operations/GROW.md");
+        }
+      }
     }
+  }
+
+  /** Returns the names of those of some members that do not respond. */
+  Set<String> findSilent(Predicate<Machine> isWanted) throws IOException {
+    var asked = others(isWanted);
+    var replies = greet(asked, Optional.empty());
+    return asked.stream()
+        .filter(contact -> !replies.containsKey(contact))
+        .map(contact -> contact.member.name())
+        .collect(Collectors.toSet());
   }
 
   /** Brings a new address or role of this machine to the members that may not know it yet. */

@@ -136,7 +136,12 @@ public record MapChanges(
     try {
       var labelled =
           DeviceClasses.label(
-              joining.stream().map(disk -> disk.onNode(machine.name(), machine.az())).toList(),
+              joining.stream()
+                  .map(
+                      disk ->
+                          disk.onNode(machine.name(), machine.az())
+                              .withDeviceClass(Optional.empty()))
+                  .toList(),
               config);
       publish(now -> MemberMap.follow(now, machines.get(), labelled).orElse(now));
     } catch (ConfigException unusable) {

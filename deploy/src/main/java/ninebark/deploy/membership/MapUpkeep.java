@@ -85,14 +85,21 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
     }
   }
 
-  public MemberStatus status() {
+  /**
+   * @param silentGateways see {@link Member#silentGateways}
+   */
+  public MemberStatus status(Set<String> silentGateways) {
     var machines = changes.machines().get();
     return new MemberStatus(
         earlierCodes.kinds(),
         earlierCodes.bytes(),
         machines.removed().stream().map(Machine::name).collect(Collectors.toSet()),
         azs(machines, ProcessRole.INDEX),
-        azs(machines, ProcessRole.GATEWAY));
+        azs(machines, ProcessRole.GATEWAY),
+        silentGateways.stream()
+            .filter(name -> machines.member(name).isPresent())
+            .sorted()
+            .toList());
   }
 
   private static Set<String> azs(Machines machines, ProcessRole role) {

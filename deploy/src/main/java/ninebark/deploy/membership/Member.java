@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,6 +37,8 @@ public final class Member implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(10);
+
   /** In a large cluster, all storage nodes together ask for the list twenty times a second. */
   private static final Duration INTERVAL_PER_MEMBER = Duration.ofMillis(50);
 
@@ -50,6 +53,8 @@ public final class Member implements Worker.Owner, AutoCloseable {
   private volatile Deadline listExpiry = Deadline.after(Duration.ZERO);
   private volatile boolean mustReportDisks;
   private boolean isRestarting;
+  private volatile Set<String> silentGateways = Set.of();
+  private Deadline nextProbe = Deadline.after(Duration.ZERO);
 
   /**
    * The ways in which a member ends its process.
@@ -97,6 +102,13 @@ public final class Member implements Worker.Owner, AutoCloseable {
     return identity.machines();
   }
 
+  /**
+   * Returns the offline members that only have a gateway, because nothing else connects to those.
+   */
+  public Set<String> silentGateways() {
+    return silentGateways;
+  }
+
   /** Returns the worker that reads the list from the index. The caller starts and closes it. */
   public BackgroundLoop listReader(Index index) {
     return new BackgroundLoop(
@@ -120,6 +132,11 @@ public final class Member implements Worker.Owner, AutoCloseable {
       exchange.poll();
     }
     checkOwnEntry();
+    if (self().has(ProcessRole.GATEWAY)
+        && (nextProbe.left().isZero() || !silentGateways.isEmpty())) {
+      silentGateways = exchange.findSilent(one -> one.roles().equals(Set.of(ProcessRole.GATEWAY)));
+      nextProbe = Deadline.after(PROBE_INTERVAL);
+    }
     if (mustReportDisks) {
       mustReportDisks = !exchange.reportDisks();
     }

@@ -38,7 +38,7 @@ record OwnEntry(
     var self = file.get().self();
     if (!address.equals(self.address()) && responds(self, file.get().keys())) {
       throw new NotAdmittedException(
-          "the member %s still runs at %s, so this machine is a clone of it. Erase the clone's folders, and join it with a new token"
+          "the member %s runs at %s, so either that machine or this one is a clone. Find out which is the original, and never start the other again"
               .formatted(self.name(), HostPort.format(self.address())));
     }
     // An address at which this machine cannot listen must not get onto the list.

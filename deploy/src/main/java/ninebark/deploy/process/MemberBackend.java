@@ -127,7 +127,9 @@ final class MemberBackend implements Backend {
             inputs.meters(),
             panic,
             ownDisks.map(DrivePositions::on).orElseGet(DrivePositions::none));
-    IndexVoter.followMoves(member, opened);
+    member
+        .file()
+        .onList(IndexVoter.onMove(peer -> Thread.startVirtualThread(() -> opened.reconnect(peer))));
     return inputs.resources().add(opened, folder.index());
   }
 

@@ -122,8 +122,8 @@ public final class Store implements ServerProcess {
 
     workers.start();
     s3.start(workers.isBackgroundLeader);
-    admin.start();
     place.admission().openForSecret(() -> MachineEndpoints.obstacle(data.index, data.map.get()));
+    admin.start();
     if (data.credentials.source() == RootCredentials.Source.WELL_KNOWN) {
       LOG.warn(
           "INSECURE: the root account has the well-known keys minioadmin / minioadmin, so every"

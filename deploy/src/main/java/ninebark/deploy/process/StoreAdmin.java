@@ -40,6 +40,7 @@ import ninebark.deploy.admin.replicate.ReplicateEndpoints;
 import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.status.ConfiguredClass;
 import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.admin.status.ServerReport;
 import ninebark.deploy.admin.status.StatusCollector;
 import ninebark.deploy.admin.status.StatusEndpoints;
@@ -190,6 +191,10 @@ final class StoreAdmin {
         workers.isBackgroundLeader);
   }
 
+  private Optional<MemberStatus> memberStatus() {
+    return upkeep.map(present -> present.status(data.member().orElseThrow().silentGateways()));
+  }
+
   private Machines machines() {
     return data.member().map(Member::machines).orElse(new Machines(List.of()));
   }
@@ -298,7 +303,7 @@ final class StoreAdmin {
         data.disks,
         this::indexCopies,
         () -> keys.holdersWithoutBackup(),
-        () -> upkeep.map(MapUpkeep::status),
+        this::memberStatus,
         config.snapshots().interval(),
         data.cluster().isPresent(),
         workers.reencodings::timeInUploadCode,
@@ -328,7 +333,7 @@ final class StoreAdmin {
             data.cluster()
                 .map(cluster -> () -> cluster.indexMembers.list(StatusCollector.INTERVAL)),
             () -> machines().replicas(),
-            () -> upkeep.map(MapUpkeep::status),
+            this::memberStatus,
             () -> data.mirrors().map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
             Optional.of(config.data())
                 .filter(

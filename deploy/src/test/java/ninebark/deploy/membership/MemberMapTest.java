@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -195,5 +197,30 @@ class MemberMapTest {
                     }))
         .hasMessageContaining("at the same time");
     assertThat(Machines.update(index, stored -> stored).all()).containsExactly(first);
+  }
+
+  @Test
+  void a_replica_reconnects_to_a_peer_that_is_converted_or_moves_after_its_own_start() {
+    var reconnected = new ArrayList<String>();
+    var listener = IndexVoter.onMove(reconnected::add);
+    var converted =
+        new Machine(
+            "b",
+            "b",
+            "b",
+            9002,
+            "b",
+            false,
+            Set.of(ProcessRole.INDEX),
+            0,
+            Optional.of("b:9200"),
+            true);
+    var moved = machine("a", "a").changed(JoinOptions.parseAddress("x"), ProcessRole.ALL, 1);
+
+    listener.accept(machines);
+    listener.accept(machines.with(converted));
+    listener.accept(machines.with(converted).with(moved));
+
+    assertThat(reconnected).containsExactly("b", "a");
   }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.deploy.process.SimulatedGateway;
+import ninebark.gateway.access.identities.Session;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
 import ninebark.metadata.Query;

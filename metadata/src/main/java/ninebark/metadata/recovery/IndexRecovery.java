@@ -84,6 +84,9 @@ public record IndexRecovery(
     Collection<? extends ShardDisk> disks();
 
     List<DiskLocation> locations();
+
+    /** Refuses to go on if the map of the snapshot has machines that were left out by mistake. */
+    default void requireAllOf(ClusterMap snapshot) throws IOException {}
   }
 
   /** Receives progress messages for the operator. */
@@ -245,6 +248,7 @@ public record IndexRecovery(
             index
                 .query(new Query.ReadClusterMap())
                 .orElseThrow(() -> new IOException("the snapshot of the index has no cluster map"));
+        diskAccess.requireAllOf(snapshotMap);
         var rule =
             new ReplayRule(
                 index.query(new Query.ReadClock()),

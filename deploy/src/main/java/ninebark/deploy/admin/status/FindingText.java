@@ -196,6 +196,10 @@ enum FindingText {
       Level.WARNING,
       "the replicas of the index are in only {2 AZs}: the store stops while one of them is down, and recent small objects are lost if it is destroyed",
       "add replicas until they are in three AZs: 'ninebark node invite --roles index'"),
+  GATEWAY_OFFLINE(
+      Level.WARNING,
+      "gateway {gw-2} is offline",
+      "start it; if it will not return: 'ninebark node remove {gw-2}'"),
   GATEWAYS_IN_ONE_AZ(
       Level.OK,
       "the data and the index survive the failure of any one machine, but all gateways are in {az-1}",

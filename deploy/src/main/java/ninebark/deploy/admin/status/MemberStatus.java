@@ -17,19 +17,22 @@ import ninebark.storagenode.units.Amounts;
  * @param removed the names of former members
  * @param indexAzs the AZs of the members with the role index
  * @param gatewayAzs the AZs of the members with a gateway
+ * @param offlineGateways the members that have no other role, and do not respond
  */
 public record MemberStatus(
     List<StripeKind> earlierKinds,
     long earlierBytes,
     Set<String> removed,
     Set<String> indexAzs,
-    Set<String> gatewayAzs) {
+    Set<String> gatewayAzs,
+    List<String> offlineGateways) {
   /** With fewer AZs, the index loses its majority when one of them fails. */
   private static final int NEEDED_AZS = 3;
 
   public MemberStatus {
     earlierKinds = List.copyOf(earlierKinds);
     removed = Set.copyOf(removed);
+    offlineGateways = List.copyOf(offlineGateways);
     indexAzs = Set.copyOf(indexAzs);
     gatewayAzs = Set.copyOf(gatewayAzs);
   }
@@ -47,6 +50,7 @@ public record MemberStatus(
   List<Finding> findings(
       StatusSnapshot snapshot, List<StatusEvaluation.Az> azs, boolean isLossReported) {
     var found = new ArrayList<Finding>();
+    offlineGateways.forEach(name -> found.add(FindingText.GATEWAY_OFFLINE.with(name, name)));
     long azCount =
         snapshot.map().disks().stream()
             .filter(disk -> !removed.contains(disk.node()))
@@ -61,8 +65,8 @@ public record MemberStatus(
     } else if (mayFail && gatewayAzs.size() == 1) {
       found.add(FindingText.GATEWAYS_IN_ONE_AZ.with(gatewayAzs.iterator().next()));
     } else if (mayFail) {
-      // A gap has a warning of its own.
-      if (snapshot.dataFolders().gaps().isEmpty()) {
+      // A gap and an offline gateway have warnings of their own.
+      if (snapshot.dataFolders().gaps().isEmpty() && offlineGateways.isEmpty()) {
         found.add(FindingText.ANY_MACHINE_MAY_FAIL.with());
       }
     } else if (!isLossReported) {
