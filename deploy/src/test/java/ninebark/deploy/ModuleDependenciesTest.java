@@ -107,7 +107,7 @@ class ModuleDependenciesTest {
               "state",
               "rocks",
               "folder",
-              "mirror snapshot",
+              "mirror ratis snapshot",
               "raft",
               "lease pack partition quota recovery time"),
           "lifecycle",

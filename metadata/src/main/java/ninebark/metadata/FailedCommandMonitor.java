@@ -10,7 +10,10 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 
-/** Counts the {@link FailedCommands} of all partitions, for the status. Threads: safe. */
+/**
+ * Counts the {@link FailedCommands} of all partitions and reads each {@link Divergence}, for the
+ * status. Threads: safe.
+ */
 public final class FailedCommandMonitor implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
@@ -23,8 +26,8 @@ public final class FailedCommandMonitor implements Worker.Owner, AutoCloseable {
   /**
    * @param lastIncrease empty if no command has failed since this process began to count
    */
-  public record Count(long total, Optional<Instant> lastIncrease) {
-    public static final Count NONE = new Count(0, Optional.empty());
+  public record Count(long total, Optional<Instant> lastIncrease, List<Divergence> divergences) {
+    public static final Count NONE = new Count(0, Optional.empty(), List.of());
   }
 
   public FailedCommandMonitor(Index index, InstantSource clock) {
@@ -44,7 +47,10 @@ public final class FailedCommandMonitor implements Worker.Owner, AutoCloseable {
     boolean hasIncreased = newest.isPresent() && total > newest().total;
     newest =
         Optional.of(
-            new Count(total, hasIncreased ? Optional.of(clock.instant()) : newest().lastIncrease));
+            new Count(
+                total,
+                hasIncreased ? Optional.of(clock.instant()) : newest().lastIncrease,
+                Divergence.list(index)));
     return INTERVAL;
   }
 

@@ -657,6 +657,10 @@ public sealed interface Query<R> {
   @Since(StoreTime.LEVEL)
   record ReadReplicaClock() implements OfReplica<Long> {}
 
+  /** Returns the digest of what the queried replica has applied up to a recent entry. */
+  @Since(3)
+  record ReadReplicaDigest(long logIndex) implements OfReplica<Optional<Long>> {}
+
   /** Returns the commands that the state machine of one partition failed to apply. */
   record ReadFailedCommands() implements OfRoot<FailedCommands> {}
 

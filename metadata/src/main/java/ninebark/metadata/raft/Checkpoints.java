@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.rocks.AppliedPosition;
@@ -30,7 +29,7 @@ import org.apache.ratis.statemachine.StateMachineStorage;
  *
  * <pre>
  * checkpoints/TERM-INDEX/     RocksDB's files
- * incoming/                   Ratis receives a checkpoint here, then makes it the folder checkpoints/
+ * incoming/                   Ratis receives a checkpoint here, and empties checkpoints/ afterwards
  * </pre>
  *
  * <p>Threads: safe. Invariant: the newest checkpoint is kept, and one that was handed to Ratis is
@@ -50,7 +49,11 @@ final class Checkpoints implements StateMachineStorage {
   }
 
   private Path folderOf(AppliedPosition position) {
-    return folder.resolve(position.term() + "-" + position.index());
+    return folder.resolve(nameOf(position));
+  }
+
+  private static String nameOf(AppliedPosition position) {
+    return position.term() + "-" + position.index();
   }
 
   /**
@@ -116,21 +119,15 @@ final class Checkpoints implements StateMachineStorage {
     return files;
   }
 
-  record ReceivedCheckpoint(Path folder, AppliedPosition position) {}
-
-  /** Returns the newest received checkpoint, without the digest files that Ratis adds. */
-  synchronized Optional<ReceivedCheckpoint> received() throws IOException {
-    var newest = list().stream().max(Comparator.comparingLong(AppliedPosition::index));
-    if (newest.isEmpty()) {
-      return Optional.empty();
-    }
-    var checkpoint = folderOf(newest.get());
+  /** Returns the checkpoint in a received folder, without the digest files that Ratis adds. */
+  static Path in(Path received, AppliedPosition position) throws IOException {
+    var checkpoint = received.resolve(nameOf(position));
     try (var digests = Files.newDirectoryStream(checkpoint, "*.md5")) {
       for (var digest : digests) {
         Files.delete(digest);
       }
     }
-    return Optional.of(new ReceivedCheckpoint(checkpoint, newest.get()));
+    return checkpoint;
   }
 
   private List<AppliedPosition> list() throws IOException {

@@ -2,17 +2,29 @@ package ninebark.metadata.raft;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Query;
+import ninebark.metadata.message.QueryFormat;
+import ninebark.metadata.message.QueryResponseFormat;
+import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the failed commands of a replica with those of its leader. They differ if one build
- * throws for a command that another build applies. The leader has replied to the clients, so the
- * replica that differs counts as damaged and is resynced.
+ * Compares the {@link RunningDigest} of a replica with those of the other members. They differ
+ * after a bug, a fault of the memory, or if two builds apply a command differently. A replica that
+ * differs from a majority counts as damaged and is resynced, even if it leads.
+ *
+ * <p>Release 0.2.0 has no digest. So until the upgrade is finished, only the failed commands are
+ * compared, and the leader decides.
  *
  * <p>Threads: one of its own runs the check; any may read the result.
  */
@@ -20,7 +32,7 @@ final class DivergenceCheck implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DivergenceCheck.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  /** A replica that applied a command cannot know that the leader failed, so it asks regularly. */
+  /** No replica can know by itself that it differs, so each asks regularly. */
   private static final int ROUNDS_PER_COMPARISON = 20;
 
   private final RaftIndex index;
@@ -29,6 +41,26 @@ final class DivergenceCheck implements AutoCloseable {
   private volatile FailedCommands failed = FailedCommands.NONE;
   private volatile boolean hasDiverged;
   private int roundsLeft;
+
+  /** The applied index of the previous round, which the other members have probably reached. */
+  private long sampleIndex = -1;
+
+  enum Decision {
+    AGREED,
+    OUTVOTED,
+    UNDECIDED;
+
+    /**
+     * @param digests those of the members that have responded, beginning with this replica's
+     */
+    static Decision of(List<Long> digests, int memberCount) {
+      return digests.stream()
+          .filter(digest -> Collections.frequency(digests, digest) > memberCount / 2)
+          .findFirst()
+          .map(ofMajority -> ofMajority.equals(digests.getFirst()) ? AGREED : OUTVOTED)
+          .orElse(Set.copyOf(digests).size() == 1 ? AGREED : UNDECIDED);
+    }
+  }
 
   DivergenceCheck(RaftIndex index, ReplicaRows rows) {
     this.index = index;
@@ -49,13 +81,14 @@ final class DivergenceCheck implements AutoCloseable {
         failed = now;
         roundsLeft = 0;
       }
-      if (--roundsLeft < 0) {
+      if (--roundsLeft < 0 && sampleIndex >= 0) {
         compare();
         roundsLeft = ROUNDS_PER_COMPARISON;
       }
     } catch (IOException unavailable) {
-      LOG.debug("cannot compare the failed commands with the leader", unavailable);
+      LOG.debug("cannot compare this replica with its peers", unavailable);
     }
+    sampleIndex = rows.applied().index();
     return INTERVAL;
   }
 
@@ -64,6 +97,57 @@ final class DivergenceCheck implements AutoCloseable {
   }
 
   private void compare() throws IOException {
+    var own = rows.digest().at(sampleIndex);
+    if (own.isPresent()) {
+      compareDigests(own.get());
+    } else if (rows.read(new Query.ReadFeatureLevel()) < LogHistory.LEVEL) {
+      compareFailures();
+    }
+  }
+
+  private void compareDigests(long own) throws IOException {
+    var others = new ArrayList<>(index.peers());
+    if (hasDiverged
+        || others.size() == 1
+        || !others.removeIf(peer -> peer.getId().toString().equals(rows.folder().replica()))) {
+      return;
+    }
+    var query = new Query.ReadReplicaDigest(sampleIndex);
+    var connections = index.members().client().connections();
+    var requests =
+        others.stream()
+            .map(
+                peer ->
+                    connections.request(
+                        peer.getAddress(), ReplicaService.Kind.QUERY, QueryFormat.encode(query)))
+            .toList();
+    var digests = new ArrayList<>(List.of(own));
+    for (var request : requests) {
+      try {
+        if (QueryResponseFormat.decode(query, request.get())
+            instanceof Response.Success<Optional<Long>>(var digest)) {
+          digest.ifPresent(digests::add);
+        }
+      } catch (ExecutionException _) {
+        // That member is offline.
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+    var decision = Decision.of(digests, others.size() + 1);
+    if (decision != Decision.AGREED) {
+      LOG.error(
+          "index replica in {}: differs from its peers at entry {}. The digests are {}, beginning with its own",
+          rows.folder().path(),
+          sampleIndex,
+          digests);
+      index.reportDivergence(decision == Decision.OUTVOTED);
+      hasDiverged = decision == Decision.OUTVOTED;
+    }
+  }
+
+  private void compareFailures() throws IOException {
     if (index.isLeader()) {
       return;
     }

@@ -137,7 +137,13 @@ final class LeaderClient implements AutoCloseable {
     }
   }
 
-  private RaftClient clientOf(RaftPeerId leader, List<RaftPeer> members, TimeDuration timeout) {
+  private RaftClient clientOf(RaftPeerId leader, List<RaftPeer> members, TimeDuration timeout)
+      throws IOException {
+    if (members.stream().noneMatch(member -> member.getId().equals(leader))) {
+      // Ratis' client would throw a NullPointerException.
+      throw new IOException(
+          "replica " + leader + " leads the index while its membership changes; try again");
+    }
     return client(transport, timeout)
         .setRaftGroup(RaftGroup.valueOf(ratisClient.getGroupId(), members))
         .setLeaderId(leader)

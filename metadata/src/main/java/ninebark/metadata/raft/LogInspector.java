@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.rocks.AppliedPosition;
+import ninebark.storagenode.file.Folders;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,6 +120,8 @@ final class LogInspector {
                   + " end of the log is missing")
               .formatted(folder, next - 1, applied.index()));
     }
+    // Ratis takes all entries for synced, although a killed process may only have written them.
+    Folders.sync(segments.getLast().file);
     return Math.max(next - 1, applied.index());
   }
 
@@ -198,21 +201,20 @@ final class LogInspector {
   }
 
   /**
-   * Removes the segments that an installed snapshot covers, if the log continues after them. They
-   * remain if the replica stopped before Ratis had purged them.
+   * Removes the segments that an installed snapshot covers. They remain if the replica stopped
+   * before Ratis had purged them, and Ratis would take their last entry for the replica's.
    */
   private static void removeCovered(List<Segment> segments, long snapshotIndex) throws IOException {
-    for (int at = segments.size() - 1; at > 0; at--) {
-      var before = segments.get(at - 1);
-      boolean gap = before.last.isPresent() && before.last.getAsLong() + 1 < segments.get(at).first;
-      if (gap && segments.get(at).first <= snapshotIndex + 1) {
-        for (var covered : List.copyOf(segments.subList(0, at))) {
-          Files.delete(covered.file);
-          segments.remove(covered);
-        }
-        return;
-      }
+    while (!segments.isEmpty() && isCovered(segments.getFirst(), snapshotIndex)) {
+      Files.delete(segments.removeFirst().file);
     }
+  }
+
+  private static boolean isCovered(Segment segment, long snapshotIndex) throws IOException {
+    return segment.last.isPresent()
+        ? segment.last.getAsLong() <= snapshotIndex
+        : segment.first <= snapshotIndex
+            && nextValidEntry(Files.readAllBytes(segment.file), 0, snapshotIndex).isEmpty();
   }
 
   private static List<Segment> segments(Path folder) throws IOException {

@@ -10,6 +10,7 @@ import java.util.UUID;
 import ninebark.metadata.Partition;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.Partitions.Step;
+import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.state.Draft;
@@ -150,7 +151,7 @@ final class PartitionFolders {
       var part = unfinished(group);
       Folders.delete(part);
       try (var empty = IndexFolder.open(part, replica, group)) {
-        ReplicaResync.join(empty, standing, wasStarted(group));
+        ReplicaResync.join(empty, standing);
       }
       finish(group);
       observer.completed(Step.INVITED);

@@ -71,7 +71,7 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
 
   private volatile Optional<RaftIndex> index = Optional.empty();
   private volatile State state = State.HEALTHY;
-  private volatile boolean isInvited;
+
   private boolean isClosed;
 
   /** Rounds in a row in which the replica seemed to be outside of its group. */
@@ -173,11 +173,6 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     return state == State.DELETED;
   }
 
-  /** Notes that the leader misses this replica. */
-  void invite() {
-    isInvited = true;
-  }
-
   private Duration run() throws IOException {
     if (state == State.DELETED) {
       return INTERVAL;
@@ -187,11 +182,10 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
       doubtfulRounds = 0;
       deleteIfUnused();
     }
-    boolean wasInvited = isInvited;
-    isInvited = false;
+
     switch (state) {
       case HEALTHY -> {
-        if (index.isEmpty() || (wasInvited && index.get().hasStopped())) {
+        if (index.isEmpty() || index.get().hasStopped()) {
           openUnlessDamaged();
         } else if (index.get().hasEntriesThatGroupLost()) {
           index.get().markDamaged();
@@ -265,12 +259,11 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
               .formatted(Failures.describe(failure)),
           failure);
     }
+    ReplicaResync.begin(path);
     if (standing.isPresent()) {
       try (var folder = IndexFolder.open(path, server.id(), group)) {
-        ReplicaResync.join(folder, standing.get(), true);
+        ReplicaResync.join(folder, standing.get());
       }
-    } else {
-      ReplicaResync.begin(path);
     }
     LOG.warn("index replica in {}: resyncing from the other replicas", path);
     open(true);

@@ -260,12 +260,10 @@ final class Partitions implements IndexInspector, AutoCloseable {
     }
   }
 
-  /** Passes an invitation to the replica; returns true if there is none, and none is to come. */
+  /** Returns true if this server has no replica of a partition, and none is to come. */
   private synchronized boolean needsFolder(Partition partition) throws IOException {
     forgetDeleted();
-    var known = replicas.get(partition.group());
-    if (known != null) {
-      known.invite();
+    if (replicas.containsKey(partition.group())) {
       return false;
     }
     if (Files.exists(folders.of(partition.group()))) {

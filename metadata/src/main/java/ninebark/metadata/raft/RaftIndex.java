@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import ninebark.metadata.Command;
+import ninebark.metadata.Divergence;
 import ninebark.metadata.Listing;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
@@ -38,6 +39,7 @@ import ninebark.metadata.raft.ReplicaRole.Peers;
 import ninebark.metadata.raft.ReplicaRole.RootPartition;
 import ninebark.metadata.raft.ReplicaRole.Standalone;
 import ninebark.metadata.raft.ReplicaService.Kind;
+import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.RocksMemory;
@@ -507,6 +509,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       case Query.ReadReplicaClock own ->
           QueryResponseFormat.encode(
               own, new Response.Success<>(StoreClock.of(options.clock()).machine().millis()));
+      case Query.ReadReplicaDigest own ->
+          QueryResponseFormat.encode(own, new Response.Success<>(rows.digest().at(own.logIndex())));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
       case Query.OfRoot<?> _, Query.OfKey<?> _, Query.OfRange<?> _, Query.OfAllPartitions<?> _ ->
           asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
@@ -593,6 +597,12 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     return new KeptReplicas(folder.path());
   }
 
+  /** Lets the status of each machine show that this replica differs from its peers. */
+  void reportDivergence(boolean isOutvoted) throws IOException {
+    new Divergence(folder.replica(), options.clock().instant(), isOutvoted)
+        .save(role instanceof DataPartition data ? data.root() : this);
+  }
+
   /** Stops reporting this replica as healthy to the others. */
   void markDamaged() {
     isTrusted = false;
@@ -658,7 +668,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     throw new IllegalStateException("a standalone replica has no group");
   }
 
-  /** Returns true if Ratis has stopped this replica, as it does with one that was removed. */
+  /** Returns true if Ratis has stopped this replica, as it does with a leader that was removed. */
   boolean hasStopped() {
     return replica.hasStopped();
   }
@@ -767,7 +777,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     bytes += rows.inspect(damage);
     if (divergence.hasDiverged()) {
       damage.add(
-          "index replica %s: other commands failed than on the leader, which may run another build"
+          "index replica %s: has applied other changes than its peers, which may run another build"
               .formatted(folder.replica()));
     }
     return new Inspection(bytes, damage);

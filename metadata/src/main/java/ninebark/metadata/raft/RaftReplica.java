@@ -22,6 +22,12 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.raft.ReplicaService.Kind;
+import ninebark.metadata.ratis.ElectionTimeouts;
+import ninebark.metadata.ratis.HardState;
+import ninebark.metadata.ratis.HostedGroups;
+import ninebark.metadata.ratis.NoNetwork;
+import ninebark.metadata.ratis.RatisInternals;
+import ninebark.metadata.ratis.SyncedGrpc;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
@@ -50,6 +56,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.AwaitToRun;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.slf4j.Logger;
@@ -72,6 +79,9 @@ final class RaftReplica implements AutoCloseable {
 
   /** Longest wait for entries to be applied before the replica is closed. */
   private static final Duration UPDATER_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A replica whose log has failed never finishes closing, but it applies nothing any more. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
   /** Longer than resyncing a replica takes. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
@@ -136,7 +146,7 @@ final class RaftReplica implements AutoCloseable {
     this.division = division;
     this.service = service;
     this.logPurge = new LogPurge(config, folder, division);
-    this.cacheEviction = (AwaitToRun) RatisFields.get(division.getRaftLog(), "cacheEviction");
+    this.cacheEviction = RatisInternals.cacheEviction(division.getRaftLog());
     // The division accepts requests directly, without a hop through the server's thread pool.
     this.direct = division instanceof RaftClientAsynchronousProtocol takes ? takes : server;
   }
@@ -158,8 +168,7 @@ final class RaftReplica implements AutoCloseable {
     var peerId = RaftPeerId.valueOf(replicaMembership.replicaId());
     var service = new ReplicaService();
     var groups = new HostedGroups();
-    groups.add(groupId, folder, hardState, stateMachine);
-    groups.serve(groupId);
+    stateMachine.addTo(groups, groupId);
     RaftGroup group;
     Parameters parameters;
     switch (replicaMembership) {
@@ -173,13 +182,13 @@ final class RaftReplica implements AutoCloseable {
         transport.check(founders.peers());
         configureNetwork(properties, founders.peer(self));
         group = founders.raftGroup();
-        parameters = SyncedGrpc.with(transport, groups, service);
+        parameters = parameters(transport, groups, service);
       }
       case ReplicaMembership.JoiningMember(var known, var self, var transport) -> {
         transport.check(known.peers());
         configureNetwork(properties, known.peer(self));
         group = RaftGroup.valueOf(groupId);
-        parameters = SyncedGrpc.with(transport, groups, service);
+        parameters = parameters(transport, groups, service);
       }
     }
     if (!hardState.mayVote()) {
@@ -197,7 +206,7 @@ final class RaftReplica implements AutoCloseable {
             .build();
     try {
       if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
-        ElectionTimeouts.install(server.getDivision(groupId), groups);
+
         // A leader reads this again, to retry requests that were lost.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
             properties, millis(ELECTION_TIMEOUT_MAX.toMillis()));
@@ -232,6 +241,17 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
+  private static Parameters parameters(
+      IndexTransport transport, HostedGroups groups, ReplicaService service) {
+    var parameters = transport.parameters();
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (builder, types) ->
+            service.customize(builder, types).intercept(new AcceptedPeers(transport)));
+    SyncedGrpc.setGroups(parameters, groups);
+    return parameters;
+  }
+
   /** Syncs the folders themselves, which are new at the first start. */
   private static void syncNew(IndexFolder folder) throws IOException {
     Folders.sync(folder.segments());
@@ -252,7 +272,7 @@ final class RaftReplica implements AutoCloseable {
         membership instanceof ReplicaMembership.InitialMember(var founders, var _, var _)
             ? founders.raftGroup()
             : RaftGroup.valueOf(id);
-    groups.add(id, folder, hardState, stateMachine);
+    stateMachine.addTo(groups, id);
     synchronized (server) {
       // Ratis reads these properties when it starts the new group.
       var properties = server.getProperties();
@@ -266,9 +286,7 @@ final class RaftReplica implements AutoCloseable {
       if (!reply.isSuccess()) {
         throw new IOException("cannot start the replica of a partition: " + reply);
       }
-      ElectionTimeouts.install(server.getDivision(id), groups);
     }
-    groups.serve(id);
     var replica =
         new RaftReplica(
             config,
@@ -355,7 +373,7 @@ final class RaftReplica implements AutoCloseable {
     // group.
     RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(properties, false);
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, true);
-    // {@link SyncedGrpc} appends one request after the other. Ratis' own queue would wait for ever
+    // CorrectedReplica appends one request after the other. Ratis' own queue would wait for ever
     // for entries that a snapshot has replaced.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // By default a leader waits five seconds before it contacts a replica again that was offline.
@@ -522,7 +540,7 @@ final class RaftReplica implements AutoCloseable {
     return List.copyOf(division.getRaftConf().getCurrentPeers());
   }
 
-  /** Returns true if Ratis has stopped this replica, as it does with one that was removed. */
+  /** Returns true if Ratis has stopped this replica, as it does with a leader that was removed. */
   boolean hasStopped() {
     return !division.getInfo().isAlive();
   }
@@ -577,9 +595,10 @@ final class RaftReplica implements AutoCloseable {
                     () -> stateMachine.guard().respond(body), Thread::startVirtualThread));
   }
 
-  /** See {@link RevertGuard#start}. */
+  /** Begins to serve the other members; see {@link RevertGuard#start}. */
   void startGuard(IndexMembers members, long lastIndex) throws IOException {
     stateMachine.guard().start(division, members, lastIndex);
+    groups.serve(division.getMemberId().getGroupId());
   }
 
   private CompletableFuture<byte[]> proposeForClient(byte[] entry) {
@@ -605,7 +624,7 @@ final class RaftReplica implements AutoCloseable {
       Thread.sleep(duration);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the index started");
+      throw new InterruptedIOException("interrupted while the index started or closed");
     }
   }
 
@@ -754,6 +773,15 @@ final class RaftReplica implements AutoCloseable {
     }
   }
 
+  /** Ratis does not wait for a replica that is closing itself, and may still apply entries. */
+  private void awaitClosed() throws IOException {
+    var deadline = Deadline.after(CLOSE_TIMEOUT);
+    while (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING
+        && deadline.left().isPositive()) {
+      pause(Duration.ofMillis(10));
+    }
+  }
+
   @Override
   public void close() throws IOException {
     if (division.getInfo().isAlive()) {
@@ -765,6 +793,7 @@ final class RaftReplica implements AutoCloseable {
     if (isRoot) {
       service.refuseConnections();
       server.close();
+      awaitClosed();
     } else {
       groups.refuse(division.getMemberId().getGroupId());
       var remove =

@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,9 @@ import ninebark.metadata.Upgrade;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.ratis.HardState;
+import ninebark.metadata.ratis.HostedGroups;
+import ninebark.metadata.ratis.IncomingSnapshots;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.state.Draft;
@@ -92,6 +96,17 @@ final class RatisStateMachine extends BaseStateMachine {
     this.panic = panic;
   }
 
+  /** Both are set before Ratis starts the replica. */
+  private HostedGroups groups;
+
+  private RaftServer.Division replica;
+
+  /** Registers this state machine with the server that is about to start it. */
+  void addTo(HostedGroups hosted, RaftGroupId id) {
+    groups = hosted;
+    hosted.add(id, this);
+  }
+
   /** Called after each entry; must be quick. */
   private volatile Runnable onApplied = () -> {};
 
@@ -127,6 +142,14 @@ final class RatisStateMachine extends BaseStateMachine {
   public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage)
       throws IOException {
     super.initialize(server, groupId, storage);
+    replica = server.getDivision(groupId);
+    if (guard.isPresent()) {
+      groups.correct(
+          replica,
+          hardState,
+          guard.get(),
+          new IncomingSnapshots(rows.folder().incoming(), this::keepSnapshot));
+    }
     getLifeCycle().startAndTransition(() -> {}, IOException.class);
     publishSnapshot();
     loadHistory();
@@ -139,6 +162,7 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   private void loadHistory() throws IOException {
+    rows.digest().load(rows.store().live(), rows.applied().index());
     if (guard.isPresent()) {
       guard.get().history().load();
     }
@@ -147,6 +171,8 @@ final class RatisStateMachine extends BaseStateMachine {
   /** Writes the changes of an entry; returns true if it split this partition. */
   private boolean writeRows(LogEntryProto entry, List<Command<?>> commands, Draft changes)
       throws IOException {
+    // A standalone replica may become a member, whose log another member applies from its start.
+    rows.digest().add(entry.getIndex(), changes);
     if (guard.isPresent()) {
       guard.get().history().add(LogHistory.EntryId.of(entry), commands, changes);
     }
@@ -287,7 +313,8 @@ final class RatisStateMachine extends BaseStateMachine {
   public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
     if (self.getPeerId().equals(leader)) {
       try {
-        hardState.save();
+        // If a later term is saved already, this replica will give no vote in its own one.
+        var _ = hardState.saveVote(replica.getInfo().getCurrentTerm(), leader.toString());
       } catch (IOException e) {
         panic.accept(new IllegalStateException("cannot save this replica's own vote", e));
         throw new UncheckedIOException(e);
@@ -360,22 +387,24 @@ final class RatisStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.PAUSED);
   }
 
+  private void keepSnapshot(Path received, TermIndex last) throws IOException {
+    rows.keep(Checkpoints.in(received, new AppliedPosition(last.getTerm(), last.getIndex())));
+  }
+
   /** Replaces the rows by a snapshot that was received from the leader. */
   @Override
   public void reinitialize() throws IOException {
     try {
-      var received =
-          checkpoints.received().orElseThrow(() -> new IOException("found no received snapshot"));
-      rows.replace(received.folder(), received.position());
+      rows.replace();
       Upgrade.requireKnown("index", rows.read(new Query.ReadFeatureLevel()), features.level());
       publishSnapshot();
       loadHistory();
       setLastAppliedTermIndex(termIndex(rows.applied()));
       bytesSinceSnapshot.set(0);
-      getLifeCycle().startAndTransition(() -> {}, IOException.class);
       if (partitions.isPresent()) {
         partitions.get().received(rows);
       }
+      getLifeCycle().startAndTransition(() -> {}, IOException.class);
     } catch (IOException | RuntimeException e) {
       panic.accept(new IllegalStateException("cannot install a snapshot of the index", e));
       throw e;

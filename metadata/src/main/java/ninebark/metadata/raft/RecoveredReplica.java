@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.folder.RestoredIndex;
+import ninebark.metadata.ratis.HardState;
 import ninebark.storagenode.shard.RocksMemory;
 
 /** The first replica of an index that was recovered from a snapshot. */

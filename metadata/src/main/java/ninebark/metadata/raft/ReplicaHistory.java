@@ -33,11 +33,13 @@ final class ReplicaHistory {
 
   /** Reads the rows at the start, and after a snapshot has replaced them. */
   void load() throws IOException {
+
     record(LogHistory.of(rows.store().live()), EntryId.at(rows.applied()));
   }
 
   /** Records an entry before its changes are written. */
   void add(EntryId entry, List<Command<?>> commands, Draft changes) throws IOException {
+
     record(applied.outline.add(entry, changes), entry);
     // Leases and other housekeeping must not keep the drives awake.
     if (commands.stream()
@@ -58,6 +60,11 @@ final class ReplicaHistory {
     return inLog != null && inLog.getIndex() >= inRows.index()
         ? inLog
         : TermIndex.valueOf(inRows.term(), inRows.index());
+  }
+
+  /** Returns the index of the last synced entry, without waiting for the lock of the log. */
+  long lastIndex(RaftLog log) {
+    return Math.max(log.getFlushIndex(), rows.applied().index());
   }
 
   /** Returns true if this replica certainly does not have a committed entry. */

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.ratis.HardState;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.server.protocol.TermIndex;
 
@@ -68,15 +69,13 @@ final class ReplicaResync {
   }
 
   /**
-   * Prepares the folder of a replica that has no log. It is resynced if an earlier replica with its
-   * id may have voted or acknowledged entries.
+   * Prepares the folder of a replica that has no log. It is resynced if it is a member, because the
+   * group may count on what an earlier replica with its id has acknowledged.
    *
    * @param standing read after any earlier replica with this id had ended
-   * @param hasExisted true if this server remembers such a replica
    */
-  static void join(IndexFolder folder, IndexMembers.Standing standing, boolean hasExisted)
-      throws IOException {
-    if (standing.isMember() || hasExisted) {
+  static void join(IndexFolder folder, IndexMembers.Standing standing) throws IOException {
+    if (standing.isMember() || isPending(folder.path())) {
       begin(folder.path());
       HardState.restoreIfMissing(folder, standing.term());
     }
@@ -88,6 +87,9 @@ final class ReplicaResync {
           newcomer(folder.path()),
           "ninebark-newcomer %d\nterm %d\nindex %d\n"
               .formatted(VERSION, standing.term(), standing.logIndex()));
+    }
+    if (!isPending(folder.path())) {
+      HardState.join(folder, standing.term());
     }
   }
 
@@ -105,6 +107,16 @@ final class ReplicaResync {
     } catch (NoSuchFileException | DamagedIndexException _) {
       // It is always safe to refuse a vote.
       return false;
+    }
+  }
+
+  /** Returns the index at which this replica joined as a new member; -1 if it did not. */
+  static long joinIndex(IndexFolder folder) throws IOException {
+    try {
+      return Long.parseLong(
+          ChecksummedText.read(newcomer(folder.path()), VERSION, NEWCOMER).group(2));
+    } catch (NoSuchFileException _) {
+      return -1;
     }
   }
 

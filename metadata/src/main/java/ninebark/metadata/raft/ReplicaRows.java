@@ -57,8 +57,8 @@ import ninebark.storagenode.shard.RocksMemory;
  *
  * <pre>
  * rows/            RocksDB
- * rows.part/       a snapshot being installed; useless after a crash
- * rows.new/        the same when complete and durable: the next start finishes the installation
+ * rows.part/       a snapshot that is no longer needed; the next start deletes it
+ * rows.new/        a complete and durable snapshot: the next start finishes the installation
  * rows.inspected/  the same files as rows/ by hard links, while they are inspected
  * </pre>
  *
@@ -85,6 +85,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
   /** Checksums of the last inspection that found no damage. */
   private InspectedTables lastInspection = new InspectedTables(null, Map.of());
 
+  private final RunningDigest digest = new RunningDigest();
   private final PartitionLoad load = new PartitionLoad();
   private final ChangeCounter changeCounter = new ChangeCounter();
 
@@ -116,7 +117,7 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     Folders.delete(incomingFolder(folder));
     Folders.delete(inspectionFolder(folder));
     if (Files.exists(completeFolder(folder))) {
-      swapIn(folder);
+      swapIn(folder, memory);
     }
     return new ReplicaRows(folder, memory);
   }
@@ -348,6 +349,10 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     load.add(commands);
   }
 
+  RunningDigest digest() {
+    return digest;
+  }
+
   ChangeCounter changeCounter() {
     return changeCounter;
   }
@@ -566,44 +571,41 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
   }
 
   /**
-   * Replaces these rows by those of a snapshot. Threads: the updater's.
+   * Makes a received snapshot the rows of the next start, or of {@link #replace}.
    *
-   * @param snapshot a folder with RocksDB's files, which is moved away
-   * @param position applied position of the snapshot
+   * @param snapshot a folder with RocksDB's synced files, which is moved away
    */
-  void replace(Path snapshot, AppliedPosition position) throws IOException {
-    Folders.delete(incomingFolder(folder));
-    Files.move(snapshot, incomingFolder(folder));
-    try (var files = Files.newDirectoryStream(incomingFolder(folder))) {
-      for (var file : files) {
-        Folders.sync(file);
-      }
+  void keep(Path snapshot) throws IOException {
+    Folders.sync(snapshot);
+    if (Files.exists(completeFolder(folder))) {
+      Folders.delete(incomingFolder(folder));
+      Files.move(completeFolder(folder), incomingFolder(folder));
     }
-    Folders.sync(incomingFolder(folder));
-    folder.installedPosition(position);
-    // From here on a restart uses the snapshot.
-    Files.move(incomingFolder(folder), completeFolder(folder));
-    Folders.sync(folder.rows().toAbsolutePath().getParent());
+    Files.move(snapshot, completeFolder(folder));
+    Folders.sync(folder.path());
+  }
+
+  /** Replaces these rows by the snapshot that was kept. Threads: the updater's. */
+  void replace() throws IOException {
     long stamp = lock.writeLock();
     try {
       buckets.beginChange();
       store.close();
-      swapIn(folder);
+      swapIn(folder, memory);
       store = RocksRowStore.open(folder.rows(), memory);
       readBounds();
       buckets.endChange();
     } finally {
       lock.unlockWrite(stamp);
     }
-    if (!store.applied().equals(position)) {
-      throw new IOException(
-          "snapshot of the index: expected rows at %s, found them at %s"
-              .formatted(position, store.applied()));
-    }
+
     signalApplied();
   }
 
-  private static void swapIn(IndexFolder folder) throws IOException {
+  private static void swapIn(IndexFolder folder, RocksMemory memory) throws IOException {
+    try (var snapshot = RocksRowStore.open(completeFolder(folder), memory)) {
+      folder.installedPosition(snapshot.applied());
+    }
     Folders.delete(folder.rows());
     Files.move(completeFolder(folder), folder.rows());
     Folders.sync(folder.rows().toAbsolutePath().getParent());

@@ -16,11 +16,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.CommitFile.Progress;
 import ninebark.metadata.raft.LogComparison.Result;
+import ninebark.metadata.ratis.HardState;
+import ninebark.metadata.ratis.RequestGuard;
 import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.failure.Failures;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -56,7 +57,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: safe; one of its own saves the progress, and ends the two states.
  */
-final class RevertGuard implements AutoCloseable {
+final class RevertGuard implements RequestGuard, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RevertGuard.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int ROUNDS_PER_WARNING = 60;
@@ -66,6 +67,7 @@ final class RevertGuard implements AutoCloseable {
   private final KeptReplicas kept;
   private final ReplicaOptions options;
   private final CommitFile file;
+  private final long joinIndex;
   private final ReplicaHistory history;
   private final BackgroundLoop loop;
   private final CountDownLatch started = new CountDownLatch(1);
@@ -99,6 +101,7 @@ final class RevertGuard implements AutoCloseable {
     this.hardState = hardState;
     this.kept = kept;
     this.options = options;
+    joinIndex = ReplicaResync.joinIndex(folder);
     file = new CommitFile(folder.path());
     history = new ReplicaHistory(rows, file, options.drives());
     loop = new BackgroundLoop("index revert guard", Cost.CONSTANT, INTERVAL, this::run);
@@ -154,11 +157,26 @@ final class RevertGuard implements AutoCloseable {
     return hasDiverged;
   }
 
-  /** Fails if this replica must not vote for a candidate. */
-  void admit(RequestVoteRequestProto request) throws IOException {
-    awaitStart();
+  @Override
+  public boolean isComplete() {
+    return started.getCount() == 0 && hasOwnEntries() && !isReverted();
+  }
+
+  /** Returns false while this replica resyncs, or lacks entries from before it joined. */
+  private boolean hasOwnEntries() {
+    return hardState.mayVote() && history.lastIndex(replica.getRaftLog()) >= joinIndex;
+  }
+
+  @Override
+  public boolean mayVoteFor(TermIndex lastOfCandidate) throws IOException {
+    return hasOwnEntries() || ReplicaResync.isNewcomerTo(folder, lastOfCandidate);
+  }
+
+  @Override
+  public void admit(RequestVoteRequestProto request) throws IOException {
     var ofCandidate = TermIndex.valueOf(request.getCandidateLastEntry());
-    if (ofCandidate.compareTo(last()) < 0) {
+    if (ofCandidate.compareTo(last()) < 0
+        && replica.getRaftConf().getCurrentPeers().contains(replica.getPeer())) {
       // Ratis refuses this candidate, and sends it the term.
       return;
     }
@@ -175,9 +193,8 @@ final class RevertGuard implements AutoCloseable {
     }
   }
 
-  /** Fails if this replica must not follow the sender of entries or of a heartbeat. */
-  void admit(AppendEntriesRequestProto request) throws IOException {
-    awaitStart();
+  @Override
+  public void admit(AppendEntriesRequestProto request) throws IOException {
     var known = new ArrayList<RaftPeerProto>();
     for (var each : request.getCommitInfosList()) {
       known.add(each.getServer());
@@ -191,9 +208,8 @@ final class RevertGuard implements AutoCloseable {
     admit(leadership(request), known);
   }
 
-  /** Fails if this replica must not follow the sender of a snapshot. */
-  void admit(InstallSnapshotRequestProto request) throws IOException {
-    awaitStart();
+  @Override
+  public void admit(InstallSnapshotRequestProto request) throws IOException {
     admit(
         new Leadership(request.getServerRequest().getRequestorId(), request.getLeaderTerm()),
         request.getLastRaftConfigurationLogEntryProto().getConfigurationEntry().getPeersList());
@@ -233,7 +249,8 @@ final class RevertGuard implements AutoCloseable {
    * Fails if a leader and its clone have sent different entries for one position, which Ratis would
    * take for a repetition. It must be called after the entries of earlier requests are appended.
    */
-  void requireOneLeader(AppendEntriesRequestProto request) throws IOException {
+  @Override
+  public void requireOneLeader(AppendEntriesRequestProto request) throws IOException {
     if (request.getLeaderTerm() < replica.getInfo().getCurrentTerm()) {
       return;
     }
@@ -243,18 +260,6 @@ final class RevertGuard implements AutoCloseable {
         refuse(leadership(request), "has sent a second version of entry " + entry.getIndex());
       }
     }
-  }
-
-  /**
-   * Limits the commit index of a reply to what a crash would leave. Ratis counts a snapshot as
-   * committed before it has replaced the rows.
-   */
-  AppendEntriesReplyProto withDurableCommit(AppendEntriesReplyProto reply) {
-    long installing = replica.getRaftLog().getSnapshotIndex();
-    long applied = replica.getInfo().getLastAppliedIndex();
-    return installing > applied
-        ? reply.toBuilder().setFollowerCommit(Math.min(applied, reply.getFollowerCommit())).build()
-        : reply;
   }
 
   private void refuse(Leadership sender, String reason) throws IOException {
@@ -306,7 +311,7 @@ final class RevertGuard implements AutoCloseable {
       var request = LogComparison.decode(message);
       expectIndex(request.receiverIndex(), request.sender());
       var term = leaderTerm();
-      boolean isComplete = hardState.mayVote() && !isReverted();
+      boolean isComplete = isComplete();
       boolean lacksCommit =
           request.commit().isPresent()
               && history.lacks(request.commit().get(), replica.getRaftLog());

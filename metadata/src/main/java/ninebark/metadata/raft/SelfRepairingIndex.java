@@ -62,6 +62,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   private volatile RaftIndex replica;
   private volatile State state;
+  private volatile boolean isClosed;
 
   /** The states of the replica. Only {@link #run} leaves a state other than the first. */
   private enum State {
@@ -179,7 +180,7 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         && !IndexFolder.hasLog(opening.path)) {
       var standing = awaitStanding(joining);
       try (var folder = IndexFolder.open(opening.path, joining.self(), joining.groupId())) {
-        ReplicaResync.join(folder, standing, false);
+        ReplicaResync.join(folder, standing);
       }
     }
     if (!(opening.replicaMembership instanceof ReplicaMembership.Standalone)) {
@@ -316,6 +317,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   private Duration run() throws IOException {
     opening.options.drives().save();
+    if (state == State.HEALTHY && replica.hasStopped()) {
+      // The others may still need its vote.
+      reopen(false);
+    }
     if (state == State.HEALTHY && replica.hasEntriesThatGroupLost()) {
       replica.markDamaged();
       state = State.DAMAGED;
@@ -356,8 +361,11 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   private void reopen(boolean resync) throws IOException {
     lock.writeLock().lock();
     try {
+      if (isClosed) {
+        return;
+      }
       replica.close();
-      if (!resync) {
+      if (state == State.RESYNCING) {
         ReplicaResync.end(opening.path);
       }
       replica = opening.open(resync);
@@ -534,6 +542,13 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   @Override
   public void close() throws IOException {
+    // From now on, the interrupt of the loop cannot hit a replica that is being opened.
+    lock.readLock().lock();
+    try {
+      isClosed = true;
+    } finally {
+      lock.readLock().unlock();
+    }
     repairLoop.close();
     lock.writeLock().lock();
     try {

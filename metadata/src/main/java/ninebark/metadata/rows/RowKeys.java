@@ -89,6 +89,7 @@ public final class RowKeys {
 
   public static final byte[] APPLIED = ascii("applied");
   public static final byte[] HISTORY = ascii("history");
+  public static final byte[] DIGEST = ascii("digest");
   public static final byte[] STATE = ascii("state");
   public static final byte[] TIME = ascii("store-time");
   public static final byte[] FAILED = ascii("failed");

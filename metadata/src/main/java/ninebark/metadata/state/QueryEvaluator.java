@@ -215,6 +215,7 @@ public record QueryEvaluator(Rows rows) {
           Query.ReadReplicaFreeSpace _,
           Query.ReadReplicaRoom _,
           Query.ReadReplicaClock _,
+          Query.ReadReplicaDigest _,
           Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(
               query + ": must be handled by the replica, not by its rows");

@@ -26,7 +26,9 @@ public final class StateHash {
           for (; walk.isValid(); walk.next()) {
             boolean position =
                 family == Family.SYSTEM
-                    && (isAt(walk, RowKeys.APPLIED) || isAt(walk, RowKeys.HISTORY));
+                    && (isAt(walk, RowKeys.APPLIED)
+                        || isAt(walk, RowKeys.HISTORY)
+                        || isAt(walk, RowKeys.DIGEST));
             if (!position) {
               sha.update(family.columnFamily().getBytes(StandardCharsets.US_ASCII));
               update(sha, walk.key(), walk.keyLength());

@@ -28,6 +28,7 @@ import ninebark.metadata.IndexBusyException;
 import ninebark.metadata.Reply;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
+import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.rows.CommandFormat;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.storagenode.ClientId;

@@ -12,6 +12,7 @@ import java.util.UUID;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Command;
 import ninebark.metadata.CommandFailedException;
+import ninebark.metadata.Divergence;
 import ninebark.metadata.Index;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
@@ -21,6 +22,7 @@ import ninebark.metadata.fixture.HostileCommands;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.rows.Family;
+import ninebark.metadata.rows.NumbersRow;
 import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.state.Draft;
 import ninebark.storagenode.file.Folders;
@@ -77,6 +79,7 @@ class FailedCommandTest {
     try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
         var remote = group.connect()) {
       group.startAll();
+      remote.submit(new Command.RaiseFeatureLevel(LogHistory.LEVEL));
       failOnce(remote);
       group.commonHash();
       var id = group.follower();
@@ -94,6 +97,10 @@ class FailedCommandTest {
               group.panics::add)) {
         TestGroup.await("a detected divergence", () -> other.hasFoundDamage() ? other : null);
         assertThat(other.inspect().damage()).singleElement().asString().contains("another build");
+        assertThat(Divergence.list(remote))
+            .filteredOn(Divergence::isOutvoted)
+            .extracting(Divergence::replica)
+            .containsExactly(id);
         TestGroup.await(
             "equal replicas",
             () ->
@@ -148,6 +155,7 @@ class FailedCommandTest {
     try (var store = RocksRowStore.open(replica.resolve("rows"), MEMORY)) {
       var draft = new Draft(store.live());
       draft.delete(Family.SYSTEM, RowKeys.FAILED);
+      draft.put(Family.SYSTEM, RowKeys.DIGEST, NumbersRow.encode(RowKeys.DIGEST, 1));
       store.write(draft, store.applied());
       store.flush();
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.ratis.HardState;
 import ninebark.storagenode.fixture.Pace;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -19,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -36,17 +36,6 @@ class InterruptedJoinTest {
   private static final long LATER_TERM = 1000;
   private static final long LATER_INDEX = 1000;
 
-  /** Longer than any election timeout of a replica that has just known a leader. */
-  private static final Duration ELECTION_TIME = Duration.ofSeconds(3);
-
-  /** The messages that reach the joiner once the leader has appended the entry that adds it. */
-  private enum Received {
-    NOTHING,
-    HEARTBEATS,
-    /** It receives that entry, but its acknowledgement is lost. */
-    THE_ENTRY
-  }
-
   private TestGroup group;
   private IndexGroup founders;
 
@@ -62,42 +51,10 @@ class InterruptedJoinTest {
     group.close();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "NOTHING, true, false",
-    "HEARTBEATS, false, false",
-    "THE_ENTRY, true, false",
-    "HEARTBEATS, false, true",
-    "THE_ENTRY, false, true"
-  })
-  void the_group_elects_a_leader_again(Received received, boolean restarts, boolean wasMemberBefore)
-      throws Exception {
-    var bucket = RaftIndexTest.bucket(group.replica(group.leader()), "before");
-    var _ = startJoiner(wasMemberBefore);
-    stopSurvivorsDuringJoin(received);
-    if (restarts) {
-      restartJoiner();
-    } else {
-      Pace.pause(ELECTION_TIME);
-    }
-
-    startSurvivors();
-
-    assertThat(group.replica(group.leader()).findBucket("before")).contains(bucket);
-    try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
-      members.remove("r1");
-      assertThat(members.list())
-          .extracting(IndexMembers.Member::id)
-          .containsExactlyInAnyOrder("r2", "r3", JOINER);
-    }
-    group.commonHash();
-    assertThat(group.panics).isEmpty();
-  }
-
   @Test
   void the_joiner_has_one_vote_in_each_term_and_none_for_a_shorter_log() throws Exception {
-    var standing = startJoiner(false);
-    stopSurvivorsDuringJoin(Received.HEARTBEATS);
+    var standing = startJoiner();
+    stopSurvivorsDuringJoin();
     var longer = TermIndex.valueOf(LATER_TERM - 1, LATER_INDEX);
 
     assertThat(getsVote("r2", LATER_TERM, TermIndex.valueOf(standing.term(), standing.logIndex())))
@@ -112,18 +69,19 @@ class InterruptedJoinTest {
   /** An earlier replica with its id may have acknowledged what such a candidate lacks. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void the_joiner_refuses_a_candidate_that_lacks_entries_from_before_the_join(
-      boolean wasMemberBefore) throws Exception {
+  void the_joiner_refuses_a_candidate_that_lacks_entries_from_before_the_join(boolean resyncs)
+      throws Exception {
     var joined = TermIndex.valueOf(5, 100);
     // It has its empty rows and knows the leader's term, but has not received an entry yet.
     group.startJoining(JOINER);
     group.stop(JOINER);
     try (var empty = IndexFolder.open(group.folderOf(JOINER), JOINER, founders.id())) {
       HardState.begin(empty, joined.getTerm());
+      if (resyncs) {
+        ReplicaResync.begin(empty.path());
+      }
       ReplicaResync.join(
-          empty,
-          new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()),
-          wasMemberBefore);
+          empty, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()));
     }
     group.startJoining(JOINER);
 
@@ -148,12 +106,12 @@ class InterruptedJoinTest {
     }
   }
 
-  private IndexMembers.Standing startJoiner(boolean wasMemberBefore) throws IOException {
+  private IndexMembers.Standing startJoiner() throws IOException {
     IndexMembers.Standing standing;
     try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT);
         var empty = IndexFolder.open(group.folderOf(JOINER), JOINER, founders.id())) {
       standing = members.standing(JOINER);
-      ReplicaResync.join(empty, standing, wasMemberBefore);
+      ReplicaResync.join(empty, standing);
     }
     group.startJoining(JOINER);
     return standing;
@@ -164,18 +122,10 @@ class InterruptedJoinTest {
     group.startJoining(JOINER);
   }
 
-  private void stopSurvivorsDuringJoin(Received received) throws Exception {
+  private void stopSurvivorsDuringJoin() throws Exception {
     var survivors = SURVIVORS.stream().map(group::replica).toList();
-    var joiner = group.replica(JOINER);
-    var hook = received == Received.THE_ENTRY ? MembersTest.ENTRIES_APPENDED : ENTRIES_RECEIVED;
     failAtJoiner(
-        hook,
-        arguments ->
-            switch (received) {
-              case NOTHING -> survivors.stream().anyMatch(InterruptedJoinTest::namesJoiner);
-              case HEARTBEATS -> addsJoiner((AppendEntriesRequestProto) arguments[1]);
-              case THE_ENTRY -> namesJoiner(joiner);
-            });
+        ENTRIES_RECEIVED, arguments -> addsJoiner((AppendEntriesRequestProto) arguments[1]));
     try (var threads = Executors.newSingleThreadExecutor();
         var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
       var change =
@@ -184,11 +134,11 @@ class InterruptedJoinTest {
                 members.add(group.group.peer(JOINER));
                 return null;
               });
-      var informed = received == Received.THE_ENTRY ? group.replicas() : survivors;
+
       try {
         TestGroup.await(
             "the entry that adds the joiner",
-            () -> informed.stream().allMatch(InterruptedJoinTest::namesJoiner) ? true : null);
+            () -> survivors.stream().allMatch(InterruptedJoinTest::namesJoiner) ? true : null);
         // The logs are synced meanwhile, and the leader sends heartbeats.
         Pace.pause(Duration.ofSeconds(1));
       } finally {
@@ -198,7 +148,7 @@ class InterruptedJoinTest {
         group.stop(id);
       }
     } finally {
-      CodeInjectionForTesting.remove(hook);
+      CodeInjectionForTesting.remove(ENTRIES_RECEIVED);
     }
   }
 

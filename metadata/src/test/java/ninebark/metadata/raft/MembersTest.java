@@ -109,7 +109,7 @@ class MembersTest {
 
   /** Returns the members that the entries of a log name, without repetitions. */
   private static Set<String> memberships(RaftIndex index) throws Exception {
-    var division = RatisFields.get(RatisFields.get(index, "replica"), "division");
+    var division = PrivateFields.get(PrivateFields.get(index, "replica"), "division");
     var log = ((RaftServer.Division) division).getRaftLog();
     var all = new LinkedHashSet<String>();
     for (long entry = log.getStartIndex(); entry < log.getNextIndex(); entry++) {

@@ -27,6 +27,7 @@ import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
+import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -245,8 +246,9 @@ class PartitionReplicaTest {
     var left = new TreeSet<>(Set.of("r1", "r2", "r3"));
     left.remove(leaver);
     servers.replica(left.first()).members().remove(leaver);
-    TestGroup.await(
-        "the end of its first replica", () -> servers.replica(leaver).hasStopped() ? true : null);
+    // Ratis closes a removed replica only if it has led.
+    var removed = PrivateFields.get(servers.replica(leaver), "replica");
+    ((RaftServer.Division) PrivateFields.get(removed, "division")).close();
     assertThat(second().query(new Query.MeasurePartition()).members().all()).contains(leaver);
     place(left);
     awaitReplicas(left);

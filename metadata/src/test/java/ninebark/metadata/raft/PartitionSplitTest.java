@@ -32,6 +32,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.raft.PartitionCrash.Change;
 import ninebark.metadata.raft.PartitionCrash.Role;
 import ninebark.metadata.raft.Partitions.Step;
+import ninebark.metadata.ratis.HostedGroups;
 import ninebark.storagenode.file.Folders;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -178,7 +179,7 @@ class PartitionSplitTest {
   void a_replica_that_has_not_started_is_only_not_ready() {
     var id = RaftGroupIdProto.newBuilder().setId(RaftGroupId.randomId().toByteString());
     var request = RaftRpcRequestProto.newBuilder().setRaftGroupId(id).build();
-    assertThatThrownBy(() -> new HostedGroups().hardState(request))
+    assertThatThrownBy(() -> new HostedGroups().receiver(request))
         .isInstanceOf(ServerNotReadyException.class);
   }
 

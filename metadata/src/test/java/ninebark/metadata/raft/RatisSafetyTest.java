@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.ratis.HardState;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Tag;
@@ -119,7 +120,7 @@ class RatisSafetyTest {
       var meta = index.segments().resolve("raft-meta");
       Files.writeString(meta, "term=" + term + "\nvotedFor=" + vote + "\n");
       var promised = Files.readString(meta);
-      new HardState(index, true).save();
+      assertThat(new HardState(index, true).saveVote(term, vote)).isTrue();
       Files.writeString(meta, "term=" + found + "\nvotedFor=" + foundVote + "\n");
       var newer = Files.readString(meta);
       new HardState(index, true).check();
@@ -139,7 +140,7 @@ class RatisSafetyTest {
     try (var index = IndexFolder.open(folder, "r1", new UUID(1, 2))) {
       Files.createDirectories(index.segments());
       Files.writeString(index.segments().resolve("raft-meta"), "term=7\nvotedFor=r2\n");
-      new HardState(index, true).save();
+      assertThat(new HardState(index, true).saveVote(7, "r2")).isTrue();
       assertThat(Files.readString(index.hardState()))
           .isEqualTo("ninebark-hard-state 1\nterm 7\nvote r2\ncrc32c 793af94a\n");
       ChecksummedText.write(index.installed(), "ninebark-index-installed 1\nterm 7\nindex 42\n");

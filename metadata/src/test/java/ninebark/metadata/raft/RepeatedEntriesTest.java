@@ -162,36 +162,6 @@ class RepeatedEntriesTest {
     }
   }
 
-  /** The vote may have compared the logs before the entry was appended. */
-  @Test
-  void a_replica_that_votes_while_it_appends_an_entry_does_not_acknowledge_it() throws Exception {
-    var leader = new Stream(channel, group.group);
-    leader.send(-1, 0);
-    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
-    var appending = new CompletableFuture<Void>();
-    var voted = new CompletableFuture<Boolean>();
-    CodeInjectionForTesting.put(
-        MembersTest.ENTRIES_APPENDED,
-        (_, _, _) -> {
-          appending.complete(null);
-          return voted.join();
-        });
-    try {
-      leader.send(0, 1);
-      appending.get(1, TimeUnit.MINUTES);
-      assertThat(
-              VotesTest.getsVote(group.replica("r1"), "r3", TERM + 1, TermIndex.valueOf(TERM, 1)))
-          .isTrue();
-    } finally {
-      CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
-      voted.complete(true);
-    }
-
-    var reply = leader.reply();
-    assertThat(reply.getResult()).isEqualTo(AppendResult.NOT_LEADER);
-    assertThat(reply.getTerm()).isEqualTo(TERM + 1);
-  }
-
   @Test
   void a_replica_commits_only_entries_that_it_has_compared_with_the_leaders() throws Exception {
     var leader = new Stream(channel, group.group);

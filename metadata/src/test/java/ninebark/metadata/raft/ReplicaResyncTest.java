@@ -20,8 +20,9 @@ class ReplicaResyncTest {
       throws IOException {
     var joined = TermIndex.valueOf(5, 100);
     try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
+      ReplicaResync.begin(path);
       ReplicaResync.join(
-          folder, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()), true);
+          folder, new IndexMembers.Standing(false, joined.getTerm(), joined.getIndex()));
       assertThat(ReplicaResync.isNewcomerTo(folder, joined)).isTrue();
       // A folder with the name of the temporary file makes each write of the marker fail.
       Files.createDirectory(path.resolve("resync.new"));

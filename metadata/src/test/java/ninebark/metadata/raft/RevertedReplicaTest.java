@@ -153,7 +153,7 @@ class RevertedReplicaTest {
   }
 
   private RaftIndex replica(String id) {
-    return (RaftIndex) RatisFields.get(running.get(id), "replica");
+    return (RaftIndex) PrivateFields.get(running.get(id), "replica");
   }
 
   private void awaitEqual() throws Exception {
@@ -268,8 +268,8 @@ class RevertedReplicaTest {
   @Test
   void a_clone_of_the_leader_is_refused_and_ends_the_term_without_an_alarm() throws Exception {
     var follower = running.get("r1").isLeader() ? "r2" : "r1";
-    var replica = RatisFields.get(replica(follower), "replica");
-    var guard = ((RatisStateMachine) RatisFields.get(replica, "stateMachine")).guard();
+    var replica = PrivateFields.get(replica(follower), "replica");
+    var guard = ((RatisStateMachine) PrivateFields.get(replica, "stateMachine")).guard();
     var request = AppendEntriesRequestProto.newBuilder();
     // It is repeated if an election comes in between.
     Waiting.awaitAsserted(
@@ -371,7 +371,8 @@ class RevertedReplicaTest {
 
   private long logStart(String id) {
     var division =
-        (RaftServer.Division) RatisFields.get(RatisFields.get(replica(id), "replica"), "division");
+        (RaftServer.Division)
+            PrivateFields.get(PrivateFields.get(replica(id), "replica"), "division");
     return division.getRaftLog().getStartIndex();
   }
 

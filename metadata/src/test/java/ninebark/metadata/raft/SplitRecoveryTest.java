@@ -178,7 +178,7 @@ class SplitRecoveryTest {
       try (var index = IndexFolder.open(path, "r1", GROUP);
           var rows = ReplicaRows.open(index, memory)) {
         if (isAllLost) {
-          ReplicaResync.join(index, new IndexMembers.Standing(false, 1, ENTRIES), false);
+          ReplicaResync.join(index, new IndexMembers.Standing(false, 1, ENTRIES));
         }
         var folders = new PartitionFolders(path, "r1", _ -> {});
         apply(log, rows, new Partitions(folders, _ -> {}), new Random(firstSeed));

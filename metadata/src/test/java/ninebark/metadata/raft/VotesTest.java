@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -115,10 +115,12 @@ class VotesTest {
         .setRequestorId(RaftPeerId.valueOf(candidate).toByteString())
         .getRaftGroupIdBuilder()
         .setId(RaftGroupId.valueOf(voter.group()).toByteString());
-    var replica = RatisFields.get(voter, "replica");
-    var votes =
-        ((HostedGroups) RatisFields.get(replica, "groups")).votes(request.getServerRequest());
-    var server = (RaftServer) RatisFields.get(replica, "server");
-    return votes.request(server, request.build()).getServerReply().getSuccess();
+    var replica = PrivateFields.get(voter, "replica");
+    var groups = (HostedGroups) PrivateFields.get(replica, "groups");
+    return groups
+        .receiver(request.getServerRequest())
+        .vote(request.build())
+        .getServerReply()
+        .getSuccess();
   }
 }

@@ -23,6 +23,10 @@ enum FindingText {
       Level.CRITICAL,
       "a file of the index is damaged: {000012.sst}",
       "{restart the server: it restores the index from its mirror}"),
+  REPLICAS_DIFFER(
+      Level.CRITICAL,
+      "index replica {a} has applied other changes than a peer, and no majority decides which is right",
+      "start all machines; if this stays, test their memory, run 'ninebark diagnose', and report it with that file"),
   WRITES_LOST(
       Level.CRITICAL,
       "the index may lack acknowledged writes, because a machine was reverted to a snapshot or"
@@ -46,6 +50,10 @@ enum FindingText {
       Level.WARNING,
       "index replica {index-2} lags by more than {30 s} in partition {0}",
       "stop no other replica; if it does not catch up, check its drive and its log, and restart it"),
+  REPLICA_OUTVOTED(
+      Level.WARNING,
+      "index replica {a} differed from the majority {5 min} ago, and is replaced by a copy of theirs",
+      "test the memory of that machine, run 'ninebark diagnose' there, and report it with that file"),
   COMMAND_FAILED(
       Level.WARNING,
       "the index failed to apply a command {5 min} ago, because of a bug; the command had no effect",

@@ -53,6 +53,11 @@ final class Findings {
   /** As long as the alert for a failed command fires. */
   private static final Duration COMMAND_WARNING = Duration.ofHours(1);
 
+  private static final Duration OUTVOTED_WARNING = Duration.ofDays(1);
+
+  /** A replica repeats an undecided divergence three times a minute, for as long as it lasts. */
+  private static final Duration UNDECIDED_WARNING = Duration.ofMinutes(5);
+
   private static final int SHOWN_BUCKETS = 5;
 
   /** In a larger store, other disks can take over the data of an offline one. */
@@ -80,6 +85,7 @@ final class Findings {
     all.recovery();
     all.trouble();
     all.failedCommands();
+    all.divergences();
     all.partitions();
     all.quotas();
     all.keys();
@@ -628,6 +634,17 @@ final class Findings {
   private void durability() {
     for (var one : snapshot.trouble().durability().belowGoal()) {
       report(FindingText.BELOW_GOAL, one.classes(), one.nines(), one.goal(), one.advice());
+    }
+  }
+
+  private void divergences() {
+    for (var found : snapshot.trouble().failedCommands().divergences()) {
+      var age = Duration.between(found.at(), snapshot.at()).abs();
+      if (found.isOutvoted() && age.compareTo(OUTVOTED_WARNING) < 0) {
+        report(FindingText.REPLICA_OUTVOTED, found.replica(), Amounts.span(age));
+      } else if (!found.isOutvoted() && age.compareTo(UNDECIDED_WARNING) < 0) {
+        report(FindingText.REPLICAS_DIFFER, found.replica());
+      }
     }
   }
 

@@ -25,6 +25,7 @@ import ninebark.erasure.durability.Nines;
 import ninebark.gateway.record.RequestFailures;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.BucketId;
+import ninebark.metadata.Divergence;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
@@ -557,11 +558,24 @@ class StatusEvaluationTest {
   }
 
   @Test
+  void a_divergence_is_critical_until_a_majority_decides() {
+    for (boolean isOutvoted : List.of(false, true)) {
+      var found = List.of(new Divergence("b", NOW.minusSeconds(20), isOutvoted));
+      trouble =
+          only(
+              all ->
+                  all.failedCommands = new FailedCommandMonitor.Count(0, Optional.empty(), found));
+      assertThat(evaluated().headline())
+          .startsWith((isOutvoted ? "WARNING" : "CRITICAL") + ": index replica b");
+    }
+  }
+
+  @Test
   void a_failed_command_is_a_warning_for_an_hour_and_then_a_note() {
-    var recent = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(300)));
+    var recent = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(300)), List.of());
     trouble = only(all -> all.failedCommands = recent);
     assertThat(evaluated().headline()).startsWith("WARNING: the index failed to apply a command 5");
-    var old = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(3_600)));
+    var old = new FailedCommandMonitor.Count(2, Optional.of(NOW.minusSeconds(3_600)), List.of());
     trouble = only(all -> all.failedCommands = old);
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings()).anyMatch(it -> it.what().contains("apply 2 commands"));

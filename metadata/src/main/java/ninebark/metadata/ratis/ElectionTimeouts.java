@@ -1,12 +1,14 @@
-package ninebark.metadata.raft;
+package ninebark.metadata.ratis;
 
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.TimeDuration;
 
 /**
@@ -14,12 +16,17 @@ import org.apache.ratis.util.TimeDuration;
  * does.
  *
  * <p>On an overloaded machine, votes arrive after the usual timeout. Ratis then ignores them and
- * asks again, which may go on for minutes. It has only constant timeouts, so {@link #install}
- * replaces them by reflection. Threads: safe.
+ * asks again, which may go on for minutes. It has only constant timeouts, so {@link RatisInternals}
+ * replaces them.
+ *
+ * <p>A follower's timer asks for its timeout before each round, and is held there while the replica
+ * must not stand for election. That includes the time until its previous election has ended: Ratis
+ * runs elections without the replica's lock, so a late one could win with the votes of an earlier
+ * term. Threads: safe.
  */
-final class ElectionTimeouts implements DivisionProperties {
+public final class ElectionTimeouts implements DivisionProperties {
   /** A replica that found no other one for long may stand for election so much later. */
-  static final TimeDuration LONGEST = TimeDuration.valueOf(4, TimeUnit.SECONDS);
+  public static final TimeDuration LONGEST = TimeDuration.valueOf(4, TimeUnit.SECONDS);
 
   /** The maximum timeout is the time without a leader, divided by this. */
   private static final int DIVISOR = 4;
@@ -32,6 +39,9 @@ final class ElectionTimeouts implements DivisionProperties {
    */
   private static final long NANOS_PER_GROUP = 100_000_000;
 
+  private static final Duration HOLD_INTERVAL = Duration.ofMillis(250);
+
+  private final BooleanSupplier isEligible;
   private final IntSupplier groupCount;
   private final DivisionProperties usual;
   private final DivisionInfo replica;
@@ -42,11 +52,16 @@ final class ElectionTimeouts implements DivisionProperties {
 
   private long updateNanos;
 
+  /** The threads of the elections that have asked for votes. */
+  private final Queue<Thread> elections = new ConcurrentLinkedQueue<>();
+
   ElectionTimeouts(
       DivisionProperties usual,
       DivisionInfo replica,
       IntSupplier groupCount,
-      LongSupplier nanoClock) {
+      LongSupplier nanoClock,
+      BooleanSupplier isEligible) {
+    this.isEligible = isEligible;
     this.groupCount = groupCount;
     this.usual = usual;
     this.replica = replica;
@@ -54,19 +69,31 @@ final class ElectionTimeouts implements DivisionProperties {
     this.updateNanos = nanoClock.getAsLong();
   }
 
-  /** Lets a replica use such timeouts. */
-  static void install(RaftServer.Division replica, HostedGroups groups) {
-    var timeouts =
-        new ElectionTimeouts(
-            replica.properties(), replica.getInfo(), groups::count, System::nanoTime);
-    RatisFields.set(replica, "divisionProperties", timeouts);
-    // Until then, Ratis would use its constants for the first election.
-    ((AtomicBoolean) RatisFields.get(replica, "firstElectionSinceStartup")).set(false);
+  boolean mayStand() {
+    elections.removeIf(election -> !election.isAlive());
+    return elections.isEmpty() && isEligible.getAsBoolean();
   }
 
   @Override
   public TimeDuration minRpcTimeout() {
+    var caller = Thread.currentThread();
+    if (caller.getName().endsWith("-FollowerState")) {
+      holdTimer();
+    } else if (caller.getName().contains("-LeaderElection") && !elections.contains(caller)) {
+      elections.add(caller);
+    }
     return usual.minRpcTimeout();
+  }
+
+  private void holdTimer() {
+    try {
+      while (!mayStand()) {
+        Thread.sleep(HOLD_INTERVAL);
+      }
+    } catch (InterruptedException _) {
+      // Ratis has stopped this timer.
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Override

@@ -1,4 +1,4 @@
-package ninebark.metadata.raft;
+package ninebark.metadata.ratis;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Ratis renames its {@code raft-meta} into place without syncing the folder. After a power
  * failure the previous file can be back: the replica could then vote twice in one term, and two
- * leaders could acknowledge conflicting changes. Therefore the folder is synced before any message
- * that depends on a term or vote leaves the process. A copy with a checksum is stored as well, so
- * that a damaged or outdated {@code raft-meta} is restored at the start.
+ * leaders could acknowledge conflicting changes. Therefore a copy with a checksum is synced before
+ * any message that depends on a term or vote leaves the process. That copy has the last word on
+ * each vote, and a damaged or outdated {@code raft-meta} is restored from it at the start.
  *
  * <pre>
  * hard-state    text: "ninebark-hard-state 1", "term N", "vote ID" ("vote " for none), crc32c
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: safe.
  */
-final class HardState {
+public final class HardState {
   private static final Logger LOG = LoggerFactory.getLogger(HardState.class);
   private static final int VERSION = 1;
   private static final Pattern LINES =
@@ -41,25 +41,33 @@ final class HardState {
   private final boolean mayVote;
   private volatile long savedTerm = -1;
 
+  /** The candidate of the saved term; empty for none. */
+  private String savedVote = "";
+
   /**
    * @param mayVote false for a replica that is being resynced: it lacks entries that it had
    *     acknowledged, so it must not vote
    */
-  HardState(IndexFolder folder, boolean mayVote) {
+  public HardState(IndexFolder folder, boolean mayVote) {
     this.mayVote = mayVote;
     this.ratisFile = folder.segments().resolve("raft-meta");
     this.copy = folder.hardState();
   }
 
   /** Lets the log of a new group, whose rows exist already, continue from this term. */
-  static void begin(IndexFolder folder, long term) throws IOException {
+  public static void begin(IndexFolder folder, long term) throws IOException {
     var state = new HardState(folder, true);
     state.write(new Saved(term, ""));
-    state.save();
+    state.saveTerm(term);
+  }
+
+  /** Lets a new member without files obey no leader of an earlier term. */
+  public static void join(IndexFolder folder, long term) throws IOException {
+    new HardState(folder, true).write(new Saved(term, ""));
   }
 
   /** Replaces a lost hard state, so that the replica obeys no leader of an earlier term. */
-  static void restoreIfMissing(IndexFolder folder, long term) throws IOException {
+  public static void restoreIfMissing(IndexFolder folder, long term) throws IOException {
     if (Files.notExists(folder.hardState())) {
       write(folder.hardState(), new Saved(term, ""));
     }
@@ -73,12 +81,12 @@ final class HardState {
 
   private record Saved(long term, String vote) {}
 
-  boolean mayVote() {
+  public boolean mayVote() {
     return mayVote;
   }
 
   /** Returns true if this replica has ever responded to another replica, or led. */
-  boolean exists() {
+  public boolean exists() {
     return savedTerm >= 0;
   }
 
@@ -87,16 +95,11 @@ final class HardState {
     return savedTerm > 0;
   }
 
-  /** Returns true if this term or a later one is durable. */
-  boolean isSaved(long term) {
-    return savedTerm >= term;
-  }
-
   /**
    * Requires the log of a replica that has a hard state. The rows alone may look complete, because
    * they lack the newest entries anyway.
    */
-  void requireLog() throws DamagedIndexException {
+  public void requireLog() throws DamagedIndexException {
     if (Files.exists(copy) && Files.notExists(ratisFile.getParent())) {
       throw new DamagedIndexException(
           "index log %s: missing, but this replica had one".formatted(ratisFile.getParent()));
@@ -109,7 +112,7 @@ final class HardState {
    *
    * @throws IOException if the copy is damaged, because this replica could vote twice
    */
-  void check() throws IOException {
+  public void check() throws IOException {
     if (Files.notExists(copy)) {
       return;
     }
@@ -122,6 +125,7 @@ final class HardState {
       write(saved);
     }
     savedTerm = saved.term;
+    savedVote = saved.vote;
   }
 
   private Saved readCopy() throws IOException {
@@ -173,21 +177,33 @@ final class HardState {
    * sent.
    */
   void saveTerm(long term) throws IOException {
-    if (!isSaved(term)) {
-      save();
+    if (term > savedTerm) {
+      raiseTerm(term);
     }
   }
 
-  /** Saves the hard state. Must be called before this replica's vote is sent or takes effect. */
-  synchronized void save() throws IOException {
-    // Ratis creates the file when it learns its first term.
-    if (Files.notExists(ratisFile)) {
-      return;
+  private synchronized void raiseTerm(long term) throws IOException {
+    if (term > savedTerm) {
+      save(new Saved(term, ""));
     }
-    var found = ratisFile();
-    Folders.sync(ratisFile.getParent());
-    write(copy, found);
-    savedTerm = found.term;
-    LOG.debug("saved term {} and vote '{}'", found.term, found.vote);
+  }
+
+  /**
+   * Saves a vote. Must be called before it is sent or takes effect.
+   *
+   * @return false if this replica has voted for another candidate, or knows a later term
+   */
+  public synchronized boolean saveVote(long term, String candidate) throws IOException {
+    if (term > savedTerm || (term == savedTerm && savedVote.isEmpty())) {
+      save(new Saved(term, candidate));
+    }
+    return term == savedTerm && savedVote.equals(candidate);
+  }
+
+  private void save(Saved next) throws IOException {
+    write(copy, next);
+    savedVote = next.vote;
+    savedTerm = next.term;
+    LOG.debug("saved term {} and vote '{}'", next.term, next.vote);
   }
 }

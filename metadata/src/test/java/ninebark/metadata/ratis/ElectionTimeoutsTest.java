@@ -1,4 +1,4 @@
-package ninebark.metadata.raft;
+package ninebark.metadata.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,7 +28,8 @@ class ElectionTimeoutsTest {
             method -> method.equals("minRpcTimeout") ? millis(MIN) : millis(MAX)),
         proxy(DivisionInfo.class, _ -> leader.orElse(null)),
         () -> groupCount,
-        () -> nanos);
+        () -> nanos,
+        () -> true);
   }
 
   private interface Answer {

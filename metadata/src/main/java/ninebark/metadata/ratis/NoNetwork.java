@@ -1,4 +1,4 @@
-package ninebark.metadata.raft;
+package ninebark.metadata.ratis;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;

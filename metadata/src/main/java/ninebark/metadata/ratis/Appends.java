@@ -1,0 +1,82 @@
+package ninebark.metadata.ratis;
+
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/** Passes a leader's entries and heartbeats to Ratis. Threads: one request at a time. */
+record Appends(RaftServer.Division replica) {
+  /**
+   * @param isWriting true while entries are unsynced. If they replace others, Ratis takes them for
+   *     synced, and would commit them
+   */
+  CompletableFuture<AppendEntriesReplyProto> heartbeat(
+      AppendEntriesRequestProto request, boolean isWriting) throws IOException {
+    return pass(isWriting ? request.toBuilder().setLeaderCommit(-1).build() : request);
+  }
+
+  CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
+      throws IOException {
+    var last = TermIndex.valueOf(request.getEntriesList().getLast());
+    if (replica.getRaftLog().contains(last)) {
+      return repeat(request, last);
+    }
+    return request.getEntries(0).getIndex() < replica.getRaftLog().getNextIndex()
+        ? replace(request)
+        : pass(request);
+  }
+
+  /**
+   * Appends entries that may replace others. Ratis notes their changes of members first, and
+   * forgets them when it truncates its log. A repetition, which finds nothing to truncate, restores
+   * them.
+   */
+  private CompletableFuture<AppendEntriesReplyProto> replace(AppendEntriesRequestProto request)
+      throws IOException {
+    var uncommitted = request.toBuilder().setLeaderCommit(-1).build();
+    return pass(uncommitted).thenCombine(pass(uncommitted), (synced, _) -> synced);
+  }
+
+  /**
+   * Acknowledges entries that the log has already, like a heartbeat after the last of them. Ratis
+   * would forget the changes of members that follow them, although these stay in its log.
+   */
+  private CompletableFuture<AppendEntriesReplyProto> repeat(
+      AppendEntriesRequestProto request, TermIndex last) throws IOException {
+    requireSynced(replica, last.getIndex());
+    return pass(request.toBuilder().clearEntries().setPreviousLog(last.toProto()).build())
+        .thenApply(
+            reply -> {
+              var toEntries = reply.toBuilder().setIsHearbeat(false);
+              if (reply.getResult() == AppendResult.SUCCESS) {
+                toEntries.setMatchIndex(last.getIndex()).setNextIndex(last.getIndex() + 1);
+              }
+              return toEntries.build();
+            });
+  }
+
+  /** Fails while a former leader is still writing its own entries. */
+  static void requireSynced(RaftServer.Division replica, long index) throws IOException {
+    if (replica.getRaftLog().getFlushIndex() < index) {
+      throw CorrectedReplica.refusal(replica, "has not synced entry " + index + " yet");
+    }
+  }
+
+  /**
+   * A request without a previous entry commits only the entries that it contains. Ratis would
+   * commit one more, which the leader may have replaced (ServerImplUtils.effectiveCommitIndex).
+   */
+  private CompletableFuture<AppendEntriesReplyProto> pass(AppendEntriesRequestProto request)
+      throws IOException {
+    long last = request.getEntriesCount() - 1L;
+    boolean isCompared = request.hasPreviousLog() || request.getLeaderCommit() <= last;
+    return replica
+        .getRaftServer()
+        .appendEntriesAsync(
+            isCompared ? request : request.toBuilder().setLeaderCommit(last).build());
+  }
+}

@@ -1,0 +1,163 @@
+package ninebark.metadata.ratis;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.function.CheckedSupplier;
+
+/**
+ * A member of a group in Ratis, as the other members see it.
+ *
+ * <p>It passes their requests to Ratis one at a time. Ratis checks a leader's term and appends its
+ * entries in two steps. In between, the replica could vote for a candidate that lacks the entries,
+ * while its acknowledgement would let the old leader commit them. The lock is not held while
+ * entries are synced.
+ *
+ * <p>Threads: safe; requests block the threads of gRPC.
+ */
+public final class CorrectedReplica {
+  /** The sender has given its request up by then. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+  private final RaftServer.Division replica;
+  private final HardState hardState;
+  private final RequestGuard guard;
+  private final ElectionTimeouts timeouts;
+  private final Votes votes;
+  private final Appends appends;
+  private final IncomingSnapshots snapshots;
+
+  /** Held while Ratis handles a request. */
+  private final Semaphore turn = new Semaphore(1, true);
+
+  /** Held from a request that changes the log until that change is synced. It is taken first. */
+  private final Semaphore writing = new Semaphore(1, true);
+
+  /** Ratis must have created the replica, but not have started its timer yet. */
+  CorrectedReplica(
+      RaftServer.Division replica,
+      HardState hardState,
+      RequestGuard guard,
+      IncomingSnapshots snapshots,
+      IntSupplier groupCount) {
+    this.replica = replica;
+    this.hardState = hardState;
+    this.guard = guard;
+    this.snapshots = snapshots;
+    votes = new Votes(replica, hardState, guard);
+    appends = new Appends(replica);
+    timeouts =
+        new ElectionTimeouts(
+            replica.properties(),
+            replica.getInfo(),
+            groupCount,
+            System::nanoTime,
+            () -> votes.isMember(replica.getId()) && guard.isComplete());
+    RatisInternals.setTimeouts(replica, timeouts);
+  }
+
+  /** Ratis would refuse all votes of a new member until a leader has added it. */
+  void start() throws IOException {
+    if (replica.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+      RatisInternals.startAsFollower(replica);
+    }
+  }
+
+  RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+    guard.admit(request);
+    return vote(request);
+  }
+
+  /** Decides on a request that the guard has admitted. */
+  public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
+    return inTurn(
+        () -> {
+          // Until then, Ratis takes the previous snapshot for the end of its log.
+          IncomingSnapshots.requireInstalled(replica);
+          return votes.request(request);
+        });
+  }
+
+  CompletableFuture<AppendEntriesReplyProto> appendEntries(AppendEntriesRequestProto request)
+      throws IOException {
+    guard.admit(request);
+    hardState.saveTerm(request.getLeaderTerm());
+    if (request.getEntriesCount() == 0) {
+      return inTurn(() -> appends.heartbeat(request, writing.availablePermits() == 0));
+    }
+    acquire(writing);
+    try {
+      guard.requireOneLeader(request);
+      return inTurn(() -> appends.append(request)).whenComplete((_, _) -> writing.release());
+    } catch (IOException | RuntimeException refused) {
+      writing.release();
+      throw refused;
+    }
+  }
+
+  InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request)
+      throws IOException {
+    guard.admit(request);
+    hardState.saveTerm(request.getLeaderTerm());
+    if (request.getLeaderTerm() < replica.getInfo().getCurrentTerm()) {
+      return IncomingSnapshots.refuse(replica, request);
+    }
+    acquire(writing);
+    try {
+      return inTurn(() -> snapshots.receive(replica, request));
+    } finally {
+      writing.release();
+    }
+  }
+
+  StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
+      throws IOException {
+    return inTurn(
+        () -> {
+          if (!timeouts.mayStand()) {
+            throw refusal(replica, "may not stand for election now");
+          }
+          return replica.getRaftServer().startLeaderElection(request);
+        });
+  }
+
+  private <T> T inTurn(CheckedSupplier<T, IOException> request) throws IOException {
+    acquire(turn);
+    try {
+      return request.get();
+    } finally {
+      turn.release();
+    }
+  }
+
+  private void acquire(Semaphore lock) throws IOException {
+    try {
+      if (!lock.tryAcquire(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw refusal(replica, "is still busy with an earlier request");
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for an earlier request");
+    }
+  }
+
+  /** Ratis logs other exceptions with stack traces. */
+  static ServerNotReadyException refusal(RaftServer.Division replica, String reason) {
+    return new ServerNotReadyException(replica.getMemberId() + ": " + reason);
+  }
+}

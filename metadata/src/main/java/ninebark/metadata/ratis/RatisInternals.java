@@ -1,0 +1,87 @@
+package ninebark.metadata.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.util.AwaitToRun;
+
+/**
+ * All private members of Ratis that the corrections need. They are resolved when this class is
+ * loaded, so with a version of Ratis that lacks one, no replica starts.
+ */
+public final class RatisInternals {
+  private static final Field PROPERTIES;
+  private static final Field IS_FIRST_ELECTION;
+  private static final Field CACHE_EVICTION;
+  private static final Method START;
+  private static final Method FOLLOW;
+
+  static {
+    try {
+      var replica = Class.forName("org.apache.ratis.server.impl.RaftServerImpl");
+      PROPERTIES = replica.getDeclaredField("divisionProperties");
+      IS_FIRST_ELECTION = replica.getDeclaredField("firstElectionSinceStartup");
+      CACHE_EVICTION = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
+      START = replica.getDeclaredMethod("startAsPeer", RaftPeerRole.class);
+      FOLLOW =
+          replica.getDeclaredMethod(
+              "changeToFollowerAndPersistMetadata", long.class, boolean.class, Object.class);
+      List.<AccessibleObject>of(PROPERTIES, IS_FIRST_ELECTION, CACHE_EVICTION, START, FOLLOW)
+          .forEach(each -> each.setAccessible(true));
+    } catch (ReflectiveOperationException changed) {
+      throw new IllegalStateException(
+          "found a version of Ratis with other internals, expected 3.3.0", changed);
+    }
+  }
+
+  private RatisInternals() {}
+
+  /** Replaces the constant timeouts of a replica, including those of its first election. */
+  static void setTimeouts(RaftServer.Division replica, DivisionProperties timeouts) {
+    try {
+      PROPERTIES.set(replica, timeouts);
+      ((AtomicBoolean) IS_FIRST_ELECTION.get(replica)).set(false);
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Returns the thread that evicts the segments of a log from its cache. */
+  public static AwaitToRun cacheEviction(RaftLog log) {
+    try {
+      return (AwaitToRun) CACHE_EVICTION.get(log);
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /** Lets a replica run although its log does not name it as a member. */
+  static void startAsFollower(RaftServer.Division replica) throws IOException {
+    call(START, replica, RaftPeerRole.FOLLOWER);
+  }
+
+  /** Makes a replica a follower in a later term. */
+  static void follow(RaftServer.Division replica, long term) throws IOException {
+    call(FOLLOW, replica, term, false, "a vote");
+  }
+
+  private static void call(Method method, Object owner, Object... arguments) throws IOException {
+    try {
+      method.invoke(owner, arguments);
+    } catch (InvocationTargetException failed) {
+      throw new IOException(Failures.describe(failed.getCause()), failed.getCause());
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+}

@@ -1,0 +1,326 @@
+package ninebark.metadata.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.function.BooleanSupplier;
+import ninebark.metadata.raft.TestGroup;
+import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.MetadataProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Shows the faults of Ratis that this package corrects, without any correction. The test plays the
+ * peers b, c and d of the replica a. Each method asserts the faulty behaviour, so it fails with the
+ * release of Ratis that makes its correction unnecessary.
+ */
+@Tag("gate")
+class PlainRatisTest {
+  private final RaftGroupId group = RaftGroupId.randomId();
+  private final HeldStateMachine rows = new HeldStateMachine();
+  @TempDir private Path folder;
+  private RaftServer server;
+  private RaftServer.Division replica;
+
+  /** Lets a test hold up the log's syncs and the loading of a snapshot. */
+  private static final class HeldStateMachine extends BaseStateMachine {
+    final CompletableFuture<Void> release = new CompletableFuture<>();
+    volatile boolean isDriveHeld;
+    volatile SnapshotInfo snapshot;
+    volatile TermIndex received;
+
+    @Override
+    public CompletableFuture<Void> flush(long index) {
+      if (isDriveHeld) {
+        release.join();
+      }
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+      return isDriveHeld ? release : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public LifeCycle.State getLifeCycleState() {
+      return LifeCycle.State.PAUSED;
+    }
+
+    @Override
+    public void reinitialize() {
+      release.join();
+      snapshot = new FileListSnapshotInfo(List.of(), received);
+    }
+
+    @Override
+    public SnapshotInfo getLatestSnapshot() {
+      return snapshot;
+    }
+  }
+
+  private void start(String members) throws IOException {
+    var properties = new RaftProperties();
+    RaftConfigKeys.Rpc.setType(properties, new NoNetwork());
+    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.ONE_DAY);
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.ONE_DAY);
+    RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.ONE_DAY);
+    RaftServerConfigKeys.LeaderElection.setPreVote(properties, false);
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
+    server =
+        RaftServer.newBuilder()
+            .setServerId(RaftPeerId.valueOf("a"))
+            .setGroup(RaftGroup.valueOf(group, peers(members)))
+            .setStateMachine(rows)
+            .setProperties(properties)
+            .build();
+    server.start();
+    replica = server.getDivision(group);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    rows.release.complete(null);
+    RatisInternals.cacheEviction(replica.getRaftLog()).close();
+    server.close();
+  }
+
+  private static List<RaftPeer> peers(String ids) {
+    return ids.chars()
+        .mapToObj(id -> RaftPeer.newBuilder().setId(Character.toString(id)).build())
+        .toList();
+  }
+
+  private static LogEntryProto entry(long term, long index, String members) {
+    var entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
+    peers(members)
+        .forEach(peer -> entry.getConfigurationEntryBuilder().addPeers(peer.getRaftPeerProto()));
+    return entry.build();
+  }
+
+  private RaftRpcRequestProto.Builder from(String sender) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(ByteString.copyFromUtf8(sender))
+        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group));
+  }
+
+  private AppendEntriesRequestProto.Builder entries(long term, LogEntryProto... entries) {
+    return AppendEntriesRequestProto.newBuilder()
+        .setServerRequest(from("b"))
+        .setLeaderTerm(term)
+        .setLeaderCommit(-1)
+        .addAllEntries(List.of(entries));
+  }
+
+  private void append(AppendEntriesRequestProto.Builder request) throws IOException {
+    assertThat(server.appendEntries(request.build()).getResult()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  private boolean getsVote(String candidate, long lastTerm, long lastIndex) throws IOException {
+    var request =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(from(candidate))
+            .setCandidateTerm(9)
+            .setCandidateLastEntry(TermIndex.valueOf(lastTerm, lastIndex).toProto());
+    return server.requestVote(request.build()).getServerReply().getSuccess();
+  }
+
+  private InstallSnapshotResult sendSnapshot(long term, long index, LogEntryProto members)
+      throws IOException {
+    rows.received = TermIndex.valueOf(term, index);
+    var request =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(from("b"))
+            .setLeaderTerm(term)
+            .setLastRaftConfigurationLogEntryProto(members);
+    request
+        .getSnapshotChunkBuilder()
+        .setRequestId("1")
+        .setTermIndex(rows.received.toProto())
+        .setDone(true);
+    return server.installSnapshot(request.build()).getResult();
+  }
+
+  private int memberCount() {
+    return replica.getRaftConf().getCurrentPeers().size();
+  }
+
+  private static void await(String what, BooleanSupplier condition) throws Exception {
+    TestGroup.await(what, () -> condition.getAsBoolean() ? what : null);
+  }
+
+  @Test
+  void a_heartbeat_without_a_previous_entry_commits_a_stale_entry() throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc")));
+    append(entries(2).setLeaderCommit(5));
+    assertThat(replica.getRaftLog().getLastCommittedIndex()).isZero();
+  }
+
+  @Test
+  void a_resent_entry_is_acknowledged_before_its_sync() throws IOException {
+    start("abc");
+    rows.isDriveHeld = true;
+    var first = server.appendEntriesAsync(entries(1, entry(1, 0, "abc")).build());
+    append(entries(1, entry(1, 0, "abc")));
+    assertThat(replica.getRaftLog().getFlushIndex()).isEqualTo(-1);
+    rows.release.complete(null);
+    first.join();
+  }
+
+  @Test
+  void a_replacing_entry_is_committed_before_its_sync() throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc")));
+    rows.isDriveHeld = true;
+    var unsynced = server.appendEntriesAsync(entries(2, entry(2, 0, "abc")).build());
+    append(entries(2).setPreviousLog(TermIndex.valueOf(2, 0).toProto()).setLeaderCommit(0));
+    assertThat(replica.getRaftLog().getLastCommittedIndex()).isZero();
+    rows.release.complete(null);
+    unsynced.join();
+  }
+
+  @Test
+  void an_entry_is_acknowledged_after_a_vote_that_ignored_it() throws Exception {
+    start("abc");
+    var reply =
+        new FutureTask<>(() -> server.appendEntries(entries(1, entry(1, 0, "abcd")).build()));
+    try (var _ = ((RaftLogBase) replica.getRaftLog()).readLock()) {
+      Thread.ofPlatform().start(reply);
+      await("the check of the term", () -> memberCount() == 4);
+      assertThat(getsVote("c", 0, 0)).isTrue();
+    }
+    assertThat(reply.get().getResult()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void a_repeated_entry_erases_later_members() throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abcd")));
+    append(entries(1, entry(1, 0, "abc")));
+    assertThat(replica.getRaftLog().get(1)).isEqualTo(entry(1, 1, "abcd"));
+    assertThat(memberCount()).isEqualTo(3);
+  }
+
+  @Test
+  void a_truncation_erases_the_members_of_the_new_entries() throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc")));
+    append(entries(2, entry(2, 0, "abc"), entry(2, 1, "abcd")));
+    assertThat(replica.getRaftLog().get(1)).isEqualTo(entry(2, 1, "abcd"));
+    assertThat(memberCount()).isEqualTo(3);
+  }
+
+  @Test
+  void the_snapshot_of_a_deposed_leader_changes_the_members() throws IOException {
+    start("abc");
+    append(entries(2, entry(2, 0, "abc")));
+    assertThat(sendSnapshot(1, 0, entry(1, 0, "ab"))).isEqualTo(InstallSnapshotResult.NOT_LEADER);
+    assertThat(memberCount()).isEqualTo(2);
+  }
+
+  @Test
+  void a_snapshot_that_is_not_loaded_yet_replaces_the_log_and_does_not_count_for_votes()
+      throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abc")));
+    assertThat(sendSnapshot(1, 5, entry(1, 1, "abc"))).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(replica.getRaftLog().getLastEntryTermIndex()).isNull();
+    assertThat(getsVote("c", 1, 0)).isTrue();
+  }
+
+  @Test
+  void entries_that_contradict_a_snapshot_stay_in_the_log() throws IOException {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abc"), entry(1, 2, "abc")));
+    assertThat(sendSnapshot(2, 1, entry(2, 1, "abc"))).isEqualTo(InstallSnapshotResult.SUCCESS);
+    assertThat(replica.getRaftLog().getLastEntryTermIndex()).isEqualTo(TermIndex.valueOf(1, 2));
+  }
+
+  @Test
+  void the_entry_after_a_snapshot_erases_its_members() throws IOException {
+    start("abc");
+    assertThat(sendSnapshot(1, 5, entry(1, 7, "abcde"))).isEqualTo(InstallSnapshotResult.SUCCESS);
+    var next =
+        LogEntryProto.newBuilder()
+            .setTerm(1)
+            .setIndex(6)
+            .setMetadataEntry(MetadataProto.getDefaultInstance());
+    append(entries(1, next.build()).setPreviousLog(rows.received.toProto()));
+    assertThat(memberCount()).isEqualTo(3);
+  }
+
+  @Test
+  void an_unknown_candidate_gets_no_vote() throws IOException {
+    start("abc");
+    assertThat(getsVote("d", 5, 5)).isFalse();
+    assertThat(getsVote("c", 5, 5)).isTrue();
+  }
+
+  @Test
+  void a_new_member_gives_no_vote() throws IOException {
+    start("");
+    append(entries(1, entry(1, 0, "bcd")).setInitializing(true));
+    assertThatThrownBy(() -> getsVote("c", 1, 1)).isInstanceOf(ServerNotReadyException.class);
+  }
+
+  @Test
+  void a_member_whose_removal_is_not_committed_neither_votes_nor_stands() throws Exception {
+    start("abcd");
+    append(entries(1, entry(1, 0, "abcd"), entry(1, 1, "bcd")));
+    assertThat(getsVote("c", 1, 1)).isFalse();
+    RatisInternals.cacheEviction(replica.getRaftLog()).close();
+    timeOut();
+    await("its end", () -> replica.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED);
+  }
+
+  @Test
+  void an_election_changes_the_term_without_the_lock_of_the_replica() throws Exception {
+    start("abc");
+    var lock = replica;
+    synchronized (lock) {
+      timeOut();
+      await("a new term", () -> replica.getInfo().getCurrentTerm() == 1);
+    }
+    await("the lost election", () -> replica.getInfo().isFollower());
+  }
+
+  private void timeOut() throws ReflectiveOperationException {
+    var stand = replica.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+    stand.setAccessible(true);
+    stand.invoke(replica, false);
+  }
+}
