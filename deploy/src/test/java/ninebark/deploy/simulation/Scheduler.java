@@ -36,7 +36,7 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>Threads: only the one that created it.
  */
-final class Scheduler implements SimulatedEdge.World {
+public final class Scheduler implements SimulatedEdge.World {
   /** 2027-01-15, so that time stamps look like real ones. */
   private static final long START_MILLIS = 1_800_000_000_000L;
 
@@ -104,7 +104,7 @@ final class Scheduler implements SimulatedEdge.World {
    * Keeps the JDK's own thread from waking virtual threads that got a monitor: its speed would
    * decide when they continue. It wakes one last thread, and never returns from that.
    */
-  static void stopUnblocker() throws InterruptedException {
+  public static void stopUnblocker() throws InterruptedException {
     var starter = Thread.currentThread();
     var steps = new ArrayDeque<Runnable>();
     var isStopped = new CountDownLatch(1);
@@ -234,9 +234,18 @@ final class Scheduler implements SimulatedEdge.World {
    *     tasks do between them
    */
   Scheduler(Random random, boolean isBusy) {
+    this(random, random.nextInt(3) == 0 ? 200 : 10, random.nextInt(4) > 0 || !isBusy);
+  }
+
+  /** Creates a scheduler whose background tasks keep their intervals. */
+  public Scheduler(Random random) {
+    this(random, 200, false);
+  }
+
+  private Scheduler(Random random, int switchPermille, boolean isLazy) {
     this.random = random;
-    switchPermille = random.nextInt(3) == 0 ? 200 : 10;
-    isLazy = random.nextInt(4) > 0 || !isBusy;
+    this.switchPermille = switchPermille;
+    this.isLazy = isLazy;
     try {
       long seed = random.nextLong();
       resetRandomness(seed);
@@ -286,17 +295,17 @@ final class Scheduler implements SimulatedEdge.World {
             });
   }
 
-  Random random() {
+  public Random random() {
     return random;
   }
 
   /** Returns the simulated time so far. */
-  Duration elapsed() {
+  public Duration elapsed() {
     return Duration.ofNanos(nanos - START_NANOS);
   }
 
   /** Returns a digest of all decisions so far. */
-  long hash() {
+  public long hash() {
     return hash;
   }
 
@@ -307,25 +316,25 @@ final class Scheduler implements SimulatedEdge.World {
   }
 
   /** Ends the simulation because a thread met something that must not happen. */
-  void fail(Throwable unexpected) {
+  public void fail(Throwable unexpected) {
     if (failure.isEmpty()) {
       failure = Optional.of(unexpected);
     }
   }
 
-  SimulatedProcess current() {
+  public SimulatedProcess current() {
     return current;
   }
 
   /** Runs an action later. It must not wait. */
-  ScheduledFuture<?> after(Duration delay, Runnable action) {
+  public ScheduledFuture<?> after(Duration delay, Runnable action) {
     var timer = new Timer(nanos + Math.max(0, delay.toNanos()), action);
     timers.add(timer);
     return timer;
   }
 
   /** Lets time pass, and everything happen that is due meanwhile. */
-  void run(Duration duration) {
+  public void run(Duration duration) {
     long until = nanos + duration.toNanos();
     while (nanos < until && failure.isEmpty()) {
       while (!timers.isEmpty() && (timers.peek().atNanos <= nanos || ready.isEmpty())) {
@@ -349,7 +358,7 @@ final class Scheduler implements SimulatedEdge.World {
   }
 
   /** Returns the first thing that must not happen. */
-  Optional<Throwable> failure() {
+  public Optional<Throwable> failure() {
     return failure;
   }
 
@@ -490,7 +499,7 @@ final class Scheduler implements SimulatedEdge.World {
   }
 
   /** Ends the simulation and frees the memory of its processes. */
-  void close() {
+  public void close() {
     SimulatedEdge.enter(null);
     for (var arena : arenas) {
       try {

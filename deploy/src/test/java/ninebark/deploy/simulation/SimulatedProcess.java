@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
  * The threads of one process. Threads that it starts belong to it, too. A killed process simply
  * never continues, like after {@code kill -9}.
  */
-final class SimulatedProcess implements Executor {
+public final class SimulatedProcess implements Executor {
   private final Scheduler scheduler;
   private final String name;
   private final List<Scheduler.Task> held = new ArrayList<>();
@@ -18,12 +18,12 @@ final class SimulatedProcess implements Executor {
   private boolean isPaused;
   private long clockErrorMillis;
 
-  SimulatedProcess(Scheduler scheduler, String name) {
+  public SimulatedProcess(Scheduler scheduler, String name) {
     this.scheduler = scheduler;
     this.name = name;
   }
 
-  boolean isAlive() {
+  public boolean isAlive() {
     return isAlive;
   }
 
@@ -31,7 +31,7 @@ final class SimulatedProcess implements Executor {
     return isPaused;
   }
 
-  void kill() {
+  public void kill() {
     isAlive = false;
     held.clear();
     heldEvents.clear();
@@ -47,7 +47,7 @@ final class SimulatedProcess implements Executor {
   }
 
   /** Stands still for a while, as a virtual machine that is moved. */
-  void pause(Duration duration) {
+  public void pause(Duration duration) {
     if (!isPaused) {
       isPaused = true;
       scheduler.after(
@@ -86,7 +86,7 @@ final class SimulatedProcess implements Executor {
     return isAlive && !isPaused;
   }
 
-  Thread start(String threadName, Runnable task) {
+  public Thread start(String threadName, Runnable task) {
     var thread = scheduler.threadOf(this, name + "/" + threadName, task);
     thread.start();
     return thread;

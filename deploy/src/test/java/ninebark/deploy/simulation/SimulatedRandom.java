@@ -13,7 +13,7 @@ public final class SimulatedRandom extends SecureRandomSpi {
   private static Random random = new Random(0);
 
   /** Makes this the JDK's first choice. */
-  static void install() {
+  public static void install() {
     var provider =
         new Provider("Simulation", "1", "random numbers that a seed decides") {
           @Serial private static final long serialVersionUID = 1L;

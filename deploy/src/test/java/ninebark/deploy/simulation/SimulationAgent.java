@@ -162,6 +162,11 @@ public final class SimulationAgent {
         : Map.of(PLATFORM_THREADS, EDGE + "$PlatformThreads");
   }
 
+  /** Returns a class file in which a class has another name. */
+  public static byte[] rename(byte[] bytes, String from, String to) {
+    return redirect(bytes, Map.of(from, to), Set.of(), EDGE);
+  }
+
   /** One entry of a constant pool, as far as it matters: a text, or bytes with references. */
   private record Constant(int tag, String text, byte[] bytes) {
     int reference(int at) {

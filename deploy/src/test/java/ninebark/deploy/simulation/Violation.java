@@ -3,10 +3,10 @@ package ninebark.deploy.simulation;
 import java.io.Serial;
 
 /** A broken guarantee of the store. */
-final class Violation extends RuntimeException {
+public final class Violation extends RuntimeException {
   @Serial private static final long serialVersionUID = 1L;
 
-  Violation(String message) {
+  public Violation(String message) {
     super(message);
   }
 }

@@ -1,0 +1,44 @@
+package ninebark.deploy.simulation.consensus;
+
+/**
+ * The corrections of Ratis, each with an edit of the source that turns it off. The explorer must
+ * notice each edit; metadata/CONSENSUS.md has the numbers of schedules.
+ */
+enum Correction {
+  DURABLE_TERM("ratis/HardState", "write(copy, next);", ""),
+  APPEND_AFTER_SYNC("ratis/Appends", "replica.getRaftLog().getFlushIndex() < index", "false"),
+  ONE_REQUEST(
+      "ratis/CorrectedReplica", "inTurn(() -> appends.append(request))", "appends.append(request)"),
+  COMPARED_COMMIT("ratis/Appends", "request.hasPreviousLog() ||", "true ||"),
+  SYNCED_COMMIT("ratis/CorrectedReplica", "writing.availablePermits() == 0", "false"),
+  REPEATED_ENTRIES(
+      "ratis/Appends", "return repeat(request, last);", "requireSynced(replica, last.getIndex());"),
+  REPLACED_ENTRIES("ratis/Appends", "? replace(request)", "? pass(request)"),
+  DEPOSED_SNAPSHOT("ratis/IncomingSnapshots", ".clearLastRaftConfigurationLogEntryProto()", ""),
+  SNAPSHOT_MEMBERS(
+      "ratis/IncomingSnapshots",
+      "Math.min(members.getIndex(), position.getIndex())",
+      "members.getIndex()"),
+  DURABLE_SNAPSHOT("ratis/IncomingSnapshots", "syncFiles(chunk);", ""),
+  CONTRADICTING_LOG("ratis/IncomingSnapshots", "log.truncate(position.getIndex()).join();", ""),
+  VOTE_AFTER_SNAPSHOT("ratis/CorrectedReplica", "IncomingSnapshots.requireInstalled(replica);", ""),
+  SYNC_AT_START("raft/LogInspector", "Folders.sync(segments.getLast().file);", ""),
+  ONE_ELECTION("ratis/ElectionTimeouts", "elections.isEmpty() &&", ""),
+  ONE_CHANGE("raft/IndexMembers", "next.size() == current.size()", "true"),
+  CONFIRMED_READS("raft/RaftIndex", "newestOfOthers = claim.await();", "newestOfOthers = 0;"),
+  UNKNOWN_CANDIDATE("ratis/Votes", "isMember(candidate) &&", ""),
+  NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
+  REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
+  LOST_FOLDER("raft/RevertGuard", "return hasOwnEntries() ||", "return true ||"),
+  REVERTED_FOLDER("raft/RevertGuard", "index > missedIndex &&", "false &&");
+
+  final String source;
+  final String on;
+  final String off;
+
+  Correction(String type, String on, String off) {
+    this.source = "metadata/src/main/java/ninebark/metadata/" + type + ".java";
+    this.on = on;
+    this.off = off;
+  }
+}

@@ -1,0 +1,195 @@
+package ninebark.deploy.simulation.consensus;
+
+import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassHierarchyResolver;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.MethodTransform;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.Superclass;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.security.ProtectionDomain;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import ninebark.deploy.simulation.SimulationAgent;
+
+/**
+ * Java agent that puts Ratis and the index under the control of a schedule, in addition to what
+ * {@link SimulationAgent} does. It redirects calls to {@link SimulatedCalls}, replaces threads and
+ * RocksDB, and inserts the points at which {@link Preemptions} may stop a thread.
+ */
+public final class ExplorerAgent implements ClassFileTransformer {
+  private static final String THREAD = "java/lang/Thread";
+  private static final String DAEMON = "org/apache/ratis/util/Daemon";
+  private static final String ROCKS = "ninebark/metadata/rocks/RocksRowStore";
+  private static final String FILE_ROWS = "ninebark/metadata/rocks/FileRowStore";
+  private static final String OWN = "ninebark/deploy/simulation/consensus/";
+  private static final ClassDesc FUTURE = ClassDesc.of("java.util.concurrent.CompletableFuture");
+  private static final ClassDesc EXECUTOR = ClassDesc.of("java.util.concurrent.Executor");
+  private static final ClassDesc CALLS = ClassDesc.ofInternalName(OWN + "SimulatedCalls");
+  private static final ClassDesc SIMULATED_THREAD =
+      ClassDesc.ofInternalName(OWN + "SimulatedThread");
+
+  private static final Pattern REDIRECTED =
+      Pattern.compile(
+          "org/apache/ratis/(?!thirdparty|proto/).*|ninebark/(metadata/(raft|ratis|folder)|storagenode/file)/.*");
+
+  /** The classes with state that several threads of a replica share. */
+  private static final Pattern PREEMPTED =
+      Pattern.compile(
+          "org/apache/ratis/(grpc/server/GrpcLogAppender|server/(leader/LogAppenderBase"
+              + "|raftlog/(RaftLog|RaftLogBase|segmented/SegmentedRaftLog(Worker)?)"
+              + "|impl/(RaftServerImpl|ServerState|RoleInfo|LeaderElection|FollowerState"
+              + "|LeaderStateImpl|StateMachineUpdater|SnapshotInstallationHandler)))(\\$.*)?"
+              + "|ninebark/metadata/(ratis/.*|raft/(RaftReplica|RatisStateMachine|RevertGuard"
+              + "|LeaderCheck|ReplicaHistory|ReplicaResync|SelfRepairingIndex|PartitionReplica"
+              + "|Checkpoints|LogPurge|DivergenceCheck)(\\$.*)?)");
+
+  /** Calls that cannot be part of a race. Points before them would only dilute the others. */
+  private static final Pattern CONSTANT =
+      Pattern.compile(
+          "<init>|access\\$.*|toString|values|ordinal|get(Member|Follower)?Id|get(State|Info|Role|Name|Log|RaftLog|Server|Follower|.*Metrics)");
+
+  private static final ClassHierarchyResolver HIERARCHY =
+      ClassHierarchyResolver.ofResourceParsing(ClassLoader.getSystemClassLoader())
+          .cached(ConcurrentHashMap::new);
+
+  /** The descriptors of the methods of {@link SimulatedCalls}, by the calls that they replace. */
+  private final Map<String, MethodTypeDesc> replacements = new HashMap<>();
+
+  private ExplorerAgent() throws IOException {
+    // Reflection would load the classes in the signatures before they can be changed.
+    for (var method : ClassFile.of().parse(bytesOf(OWN + "SimulatedCalls")).methods()) {
+      for (var all :
+          method.findAttributes(java.lang.classfile.Attributes.runtimeInvisibleAnnotations())) {
+        var owner =
+            (java.lang.classfile.AnnotationValue.OfClass)
+                all.annotations().getFirst().elements().getFirst().value();
+        var type = method.methodTypeSymbol();
+        replacements.put(key(owner.classSymbol(), method.methodName().stringValue(), type), type);
+      }
+    }
+  }
+
+  private static String key(ClassDesc owner, String name, MethodTypeDesc type) {
+    return owner.descriptorString() + name + type.descriptorString();
+  }
+
+  public static void premain(String jar, Instrumentation instrumentation)
+      throws IOException, ReflectiveOperationException, UnmodifiableClassException {
+    SimulationAgent.premain(jar, instrumentation);
+    instrumentation.addTransformer(new ExplorerAgent());
+  }
+
+  private static byte[] bytesOf(String name) throws IOException {
+    try (var in = ClassLoader.getSystemResourceAsStream(name + ".class")) {
+      return in.readAllBytes();
+    }
+  }
+
+  @Override
+  public byte[] transform(
+      ClassLoader loader, String name, Class<?> redefined, ProtectionDomain domain, byte[] bytes) {
+    if (loader == null || name == null) {
+      return null;
+    }
+    try {
+      if (name.equals(ROCKS) || name.equals(ROCKS + "$View")) {
+        return SimulationAgent.rename(bytesOf(name.replace(ROCKS, FILE_ROWS)), FILE_ROWS, ROCKS);
+      }
+      return REDIRECTED.matcher(name).matches() ? rewrite(name, bytes) : null;
+    } catch (IOException | RuntimeException | LinkageError failure) {
+      // The JVM would ignore the exception, and load the class as it is.
+      new IllegalStateException("cannot rewrite " + name, failure).printStackTrace(System.out);
+      Runtime.getRuntime().halt(2);
+      return null;
+    }
+  }
+
+  private byte[] rewrite(String name, byte[] bytes) {
+    var files = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(HIERARCHY));
+    boolean isPreempted = PREEMPTED.matcher(name).matches();
+    return files.transformClass(
+        files.parse(bytes),
+        (type, element) -> {
+          if (element instanceof Superclass && name.equals(DAEMON)) {
+            type.withSuperclass(SIMULATED_THREAD);
+          } else if (element instanceof MethodModel method) {
+            var place = name.substring(name.lastIndexOf('/') + 1) + "." + method.methodName();
+            boolean hasPoints =
+                isPreempted && !place.endsWith("<clinit>") && !place.endsWith("toString");
+            type.transformMethod(
+                method,
+                MethodTransform.transformingCode(
+                    (code, each) -> rewrite(code, each, place, hasPoints)));
+          } else {
+            type.with(element);
+          }
+        });
+  }
+
+  private void rewrite(CodeBuilder code, CodeElement element, String place, boolean hasPoints) {
+    switch (element) {
+      case NewObjectInstruction object when object.className().asInternalName().equals(THREAD) ->
+          code.new_(SIMULATED_THREAD);
+      case MonitorInstruction monitor when hasPoints && monitor.opcode() == Opcode.MONITORENTER -> {
+        addPoint(code, place + " before a lock");
+        code.with(monitor);
+      }
+      case InvokeInstruction call -> {
+        if (hasPoints
+            && PREEMPTED.matcher(call.owner().asInternalName()).matches()
+            && !call.owner().asInternalName().endsWith("Builder")
+            && !CONSTANT.matcher(call.name().stringValue()).matches()) {
+          addPoint(code, place + " before " + call.name());
+        }
+        redirect(code, call);
+      }
+      default -> code.with(element);
+    }
+  }
+
+  private static void addPoint(CodeBuilder code, String name) {
+    code.loadConstant(name)
+        .invokestatic(
+            CALLS, "preempt", MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
+  }
+
+  private void redirect(CodeBuilder code, InvokeInstruction call) {
+    var name = call.name().stringValue();
+    var owner =
+        call.owner().asInternalName().equals(DAEMON)
+            ? ClassDesc.ofInternalName(THREAD)
+            : call.owner().asSymbol();
+    var type =
+        call.opcode() == Opcode.INVOKESTATIC
+            ? call.typeSymbol()
+            : call.typeSymbol().insertParameterTypes(0, owner);
+    if (name.equals("<init>") && call.owner().asInternalName().equals(THREAD)) {
+      code.invokespecial(SIMULATED_THREAD, name, call.typeSymbol());
+    } else if (replacements.containsKey(key(owner, name, type))) {
+      code.invokestatic(CALLS, name, type);
+    } else if (owner.equals(FUTURE)
+        && name.endsWith("Async")
+        && !type.parameterList().contains(EXECUTOR)) {
+      var withExecutor =
+          call.typeSymbol().insertParameterTypes(call.typeSymbol().parameterCount(), EXECUTOR);
+      code.invokestatic(CALLS, "commonPool", MethodTypeDesc.of(EXECUTOR))
+          .invoke(call.opcode(), owner, name, withExecutor, false);
+    } else {
+      code.with(call);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package ninebark.deploy.simulation.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.file.Folders;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Explores schedules of real replicas; see metadata/CONSENSUS.md. */
+class ExplorerTest {
+  private static final long SAMPLE_SEEDS = 30;
+  private static final long SOAK_SEEDS = 2000;
+  private static final long UNLIMITED = Integer.MAX_VALUE;
+
+  @TempDir private Path folder;
+
+  private SimulationProcess process() {
+    return new SimulationProcess(folder, ExplorerAgent.class, Explorer.class);
+  }
+
+  private void explore(long first, long last, long seconds)
+      throws IOException, InterruptedException {
+    var options =
+        List.of(
+            "--add-opens=java.base/java.io=ALL-UNNAMED",
+            first == last ? "-XX:+StackTraceInThrowable" : "-XX:-StackTraceInThrowable",
+            last - first < SAMPLE_SEEDS ? "-XX:TieredStopAtLevel=1" : "-XX:+TieredCompilation",
+            "-Dninebark.lasting=" + System.getProperty("ninebark.lasting", "POWER_CUT,ISOLATION"));
+    var arguments =
+        Stream.<Object>of(folder.resolve("machines"), first, last, seconds, 1)
+            .map(String::valueOf)
+            .toList();
+    process().run(1, options, arguments, "");
+  }
+
+  /** The result does not depend on the machine's speed, because the time is simulated. */
+  @Test
+  @Tag("gate")
+  void a_sample_of_schedules_has_no_finding_and_can_be_repeated()
+      throws IOException, InterruptedException {
+    explore(1, SAMPLE_SEEDS, UNLIMITED);
+  }
+
+  @Test
+  @Tag("soak")
+  void chosen_schedules_have_no_finding() throws IOException, InterruptedException {
+    var seed = Optional.ofNullable(Long.getLong("ninebark.seed"));
+    var minutes = Optional.ofNullable(Long.getLong("ninebark.minutes"));
+    explore(
+        seed.orElse(1L),
+        minutes.isPresent() ? UNLIMITED : seed.orElse(SOAK_SEEDS),
+        minutes.map(count -> 60 * count).orElse(UNLIMITED));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_correction_can_still_be_turned_off(Correction correction) {
+    assertThat(Path.of("..", correction.source)).content().contains(correction.on);
+  }
+
+  /** Prints the first seed that notices each missing correction, or the one of the property. */
+  @Test
+  @Tag("soak")
+  void missing_corrections_are_noticed() throws IOException {
+    for (var name : System.getProperty("ninebark.off", "REPLACED_ENTRIES").split(",", -1)) {
+      var correction = Correction.valueOf(name);
+      Folders.delete(folder.resolve("ninebark"));
+      process().plant(correction.source, correction.on, correction.off);
+      System.out.println("without " + correction);
+      assertThatThrownBy(() -> explore(1, SOAK_SEEDS, UNLIMITED)).hasMessageContaining("Replay:");
+    }
+  }
+}

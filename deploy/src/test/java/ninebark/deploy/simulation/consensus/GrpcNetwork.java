@@ -1,0 +1,423 @@
+package ninebark.deploy.simulation.consensus;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import ninebark.deploy.simulation.SimulatedProcess;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/**
+ * The channels and servers of gRPC, in memory. The messages of one call keep their order, as they
+ * do over TCP. Calls overtake each other, are held up, break with messages in flight, and are
+ * repeated.
+ */
+final class GrpcNetwork {
+  private record Link(Machine from, Machine to) {}
+
+  private final Schedule schedule;
+  private final Map<String, Listening> servers = new HashMap<>();
+  private final List<Call<?, ?>> calls = new ArrayList<>();
+  private final List<Link> cut = new ArrayList<>();
+
+  /** The share of messages that are held, lost or repeated. */
+  int faultPermille;
+
+  GrpcNetwork(Schedule schedule) {
+    this.schedule = schedule;
+  }
+
+  /** Holds the messages in one direction, until {@link #connect} is called as often. */
+  void cut(Machine from, Machine to) {
+    if (!from.equals(to)) {
+      cut.add(new Link(from, to));
+    }
+  }
+
+  void connect(Machine from, Machine to) {
+    cut.remove(new Link(from, to));
+  }
+
+  /** Breaks the calls from and to a machine. */
+  void reset(Machine machine) {
+    breakAll(call -> call.client.equals(machine) || call.target.equals(machine));
+  }
+
+  void killed(Machine machine) {
+    servers.remove(machine.id);
+    reset(machine);
+  }
+
+  private void breakAll(Predicate<Call<?, ?>> isBroken) {
+    calls.stream().filter(isBroken).toList().forEach(Call::reset);
+  }
+
+  ManagedChannel channel(Machine target) {
+    return new Connection(target);
+  }
+
+  Server server(List<ServerServiceDefinition> services) {
+    return new Listening(services);
+  }
+
+  private boolean isFaulty() {
+    return faultPermille > 0 && schedule.random.nextInt(1000) < faultPermille;
+  }
+
+  /** One direction of a call. The receiving process handles its events one after the other. */
+  private final class Pipe {
+    private final Link link;
+    private final SimulatedProcess receiver;
+    private final Queue<Runnable> inFlight = new ArrayDeque<>();
+    private final Queue<Runnable> arrived = new ArrayDeque<>();
+
+    Pipe(Machine from, Machine to) {
+      link = new Link(from, to);
+      receiver = to.process;
+    }
+
+    void send(Runnable event) {
+      inFlight.add(event);
+      if (inFlight.size() == 1) {
+        schedule.after(schedule.upTo(Duration.ofMillis(isFaulty() ? 4000 : 2)), this::arrive);
+      }
+    }
+
+    private void arrive() {
+      if (cut.contains(link) && receiver.isAlive()) {
+        schedule.after(Duration.ofMillis(50 + schedule.random.nextInt(400)), this::arrive);
+        return;
+      }
+      while (!inFlight.isEmpty()) {
+        deliver(inFlight.remove());
+      }
+    }
+
+    void deliver(Runnable event) {
+      arrived.add(event);
+      if (arrived.size() == 1) {
+        receiver.start(
+            "grpc",
+            () -> {
+              for (; !arrived.isEmpty(); arrived.remove()) {
+                arrived.element().run();
+              }
+            });
+      }
+    }
+  }
+
+  private final class Call<Q, R> extends ClientCall<Q, R> {
+    private final Connection connection;
+    private final Machine client;
+    private final Machine target;
+    private final MethodDescriptor<Q, R> method;
+    private final CallOptions options;
+    private final Pipe requests;
+    private final Pipe responses;
+    private final Served served = new Served();
+    private final List<Object> received = new ArrayList<>();
+    private ClientCall.Listener<R> listener = new ClientCall.Listener<>() {};
+    private boolean isClosed;
+    private boolean isBroken;
+
+    Call(Connection connection, MethodDescriptor<Q, R> method, CallOptions options) {
+      this.connection = connection;
+      this.method = method;
+      this.options = options;
+      client = schedule.machine();
+      target = connection.target;
+      requests = new Pipe(client, target);
+      responses = new Pipe(target, client);
+    }
+
+    @Override
+    public void start(ClientCall.Listener<R> responseListener, Metadata headers) {
+      listener = responseListener;
+      if (options.getDeadline() != null) {
+        schedule.after(
+            Duration.ofNanos(options.getDeadline().timeRemaining(TimeUnit.NANOSECONDS)),
+            () -> abort(Status.DEADLINE_EXCEEDED));
+      }
+      var server = servers.get(target.id);
+      if (server == null || connection.isShutdown) {
+        reset();
+      } else {
+        calls.add(this);
+        served.server = Optional.of(server);
+        request(() -> served.listener = server.handler(method).startCall(served, headers));
+      }
+    }
+
+    private void request(Runnable event) {
+      if (!isBroken) {
+        requests.send(() -> served.handle(event));
+      }
+    }
+
+    private void toClient(Runnable event) {
+      if (!isClosed) {
+        Objects.<Executor>requireNonNullElse(options.getExecutor(), Runnable::run).execute(event);
+      }
+    }
+
+    private void closeClient(Status status, Metadata trailers) {
+      toClient(() -> listener.onClose(status, trailers));
+      isClosed = true;
+      calls.remove(this);
+    }
+
+    /** Loses all later messages. Those in flight still arrive. */
+    void reset() {
+      request(served::cancel);
+      isBroken = true;
+      calls.remove(this);
+      responses.send(() -> closeClient(Status.UNAVAILABLE, new Metadata()));
+    }
+
+    void abort(Status status) {
+      if (!isClosed) {
+        request(served::cancel);
+        isBroken = true;
+        responses.deliver(() -> closeClient(status, new Metadata()));
+      }
+    }
+
+    @Override
+    public void sendMessage(Q message) {
+      schedule.invariantsOf(message).ifPresent(group -> group.sent(client, message));
+      if (isFaulty()) {
+        reset();
+      }
+      transmit(message);
+      boolean isRepeatable =
+          message instanceof AppendEntriesRequestProto
+              || message instanceof RequestVoteRequestProto;
+      if (isRepeatable && isFaulty()) {
+        var copy = new Call<>(connection, method, CallOptions.DEFAULT);
+        copy.start(copy.listener, new Metadata());
+        schedule.after(
+            schedule.upTo(Duration.ofSeconds(4)),
+            () -> {
+              copy.transmit(message);
+              copy.halfClose();
+            });
+      }
+    }
+
+    private void transmit(Q message) {
+      request(
+          () -> {
+            schedule
+                .invariantsOf(message)
+                .ifPresent(
+                    group -> {
+                      received.add(message);
+                      group.received(target, message);
+                    });
+            served.listener.onMessage(message);
+          });
+    }
+
+    @Override
+    public void halfClose() {
+      request(() -> served.listener.onHalfClose());
+    }
+
+    @Override
+    public void cancel(String message, Throwable cause) {
+      abort(Status.CANCELLED.withDescription(message).withCause(cause));
+    }
+
+    @Override
+    public void request(int count) {}
+
+    /** The call as its server sees it. */
+    private final class Served extends ServerCall<Q, R> {
+      private Optional<Listening> server = Optional.empty();
+      private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};
+      private boolean isCancelled;
+      private boolean hasEnded;
+
+      void handle(Runnable event) {
+        try {
+          if (!hasEnded && !server.map(Listening::isShutdown).orElse(true)) {
+            event.run();
+          }
+        } catch (RuntimeException failure) {
+          close(Status.UNKNOWN.withCause(failure), new Metadata());
+        }
+      }
+
+      void cancel() {
+        isCancelled = true;
+        listener.onCancel();
+      }
+
+      private void respond(Runnable event) {
+        if (!isBroken && !hasEnded) {
+          responses.send(event);
+        }
+      }
+
+      @Override
+      public void sendHeaders(Metadata headers) {
+        respond(() -> toClient(() -> Call.this.listener.onHeaders(headers)));
+      }
+
+      @Override
+      public void sendMessage(R message) {
+        if (!received.isEmpty() && !isBroken) {
+          schedule
+              .invariantsOf(received.getFirst())
+              .orElseThrow()
+              .replied(target, received, message);
+        }
+        respond(() -> toClient(() -> Call.this.listener.onMessage(message)));
+      }
+
+      @Override
+      public void close(Status status, Metadata trailers) {
+        // The cause does not travel.
+        respond(() -> closeClient(status.withCause(null), trailers));
+        hasEnded = true;
+      }
+
+      @Override
+      public boolean isCancelled() {
+        return isCancelled;
+      }
+
+      @Override
+      public MethodDescriptor<Q, R> getMethodDescriptor() {
+        return method;
+      }
+
+      @Override
+      public void request(int count) {}
+    }
+  }
+
+  private final class Connection extends ManagedChannel {
+    private final Machine target;
+    private boolean isShutdown;
+
+    Connection(Machine target) {
+      this.target = target;
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+      return new Call<>(this, method, options);
+    }
+
+    @Override
+    public String authority() {
+      return target.id;
+    }
+
+    @Override
+    public ManagedChannel shutdown() {
+      return shutdownNow();
+    }
+
+    @Override
+    public ManagedChannel shutdownNow() {
+      isShutdown = true;
+      calls.stream()
+          .filter(call -> call.connection.equals(this))
+          .toList()
+          .forEach(call -> call.abort(Status.UNAVAILABLE));
+      return this;
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return isShutdown;
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return isShutdown;
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) {
+      return isShutdown;
+    }
+  }
+
+  private final class Listening extends Server {
+    private final Machine machine = schedule.machine();
+    private final Map<String, ServerCallHandler<?, ?>> handlers = new HashMap<>();
+
+    Listening(List<ServerServiceDefinition> services) {
+      for (var service : services) {
+        for (var each : service.getMethods()) {
+          handlers.put(each.getMethodDescriptor().getFullMethodName(), each.getServerCallHandler());
+        }
+      }
+    }
+
+    @SuppressWarnings("unchecked") // Client and server use the same descriptor.
+    <Q, R> ServerCallHandler<Q, R> handler(MethodDescriptor<Q, R> method) {
+      return (ServerCallHandler<Q, R>) handlers.get(method.getFullMethodName());
+    }
+
+    @Override
+    public Server start() {
+      servers.put(machine.id, this);
+      return this;
+    }
+
+    @Override
+    public Server shutdown() {
+      return shutdownNow();
+    }
+
+    @Override
+    public Server shutdownNow() {
+      if (servers.remove(machine.id, this)) {
+        breakAll(call -> call.target.equals(machine));
+      }
+      return this;
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return !equals(servers.get(machine.id));
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return isShutdown();
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) {
+      return isShutdown();
+    }
+
+    @Override
+    public void awaitTermination() {}
+  }
+}

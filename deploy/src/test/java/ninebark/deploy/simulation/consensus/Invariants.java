@@ -1,0 +1,373 @@
+package ninebark.deploy.simulation.consensus;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.LifeCycle;
+
+/**
+ * The invariants of one Raft group, checked whenever a replica sends a message or applies an entry.
+ *
+ * <p>Besides the properties of Ongaro's figure 3.2, these are the lemmas from which they follow. A
+ * broken lemma shows a fault at once, while the loss of a write needs several further events.
+ */
+final class Invariants {
+  private record Ballot(String voter, long term) {}
+
+  /**
+   * @param term in this term or before, the entry was committed
+   */
+  private record Committed(TermIndex position, ByteString commands, long term) {}
+
+  /** The promises of a replica to the others, which it must never forget. */
+  private static final class Promises {
+    long term;
+
+    /** For each term in which it got entries, the last one of that term that it acknowledged. */
+    final NavigableMap<Long, TermIndex> acknowledged = new TreeMap<>();
+
+    /** For each term in which it voted, the last entry of its candidate. */
+    final NavigableMap<Long, TermIndex> candidates = new TreeMap<>();
+  }
+
+  private final Schedule schedule;
+  private final UUID group;
+
+  /**
+   * For each replica that has lost its files, the last committed entry that it had acknowledged.
+   */
+  private final Map<String, Committed> forgotten = new HashMap<>();
+
+  private final Set<String> established = new HashSet<>();
+  private final Map<Long, String> leaders = new HashMap<>();
+  private final Map<Ballot, String> votes = new HashMap<>();
+  private final Map<String, Promises> promises = new HashMap<>();
+  private final Map<TermIndex, LogEntryProto> entries = new HashMap<>();
+  private final NavigableMap<Long, Long> firstIndexes = new TreeMap<>();
+  private final NavigableMap<Long, Committed> committed = new TreeMap<>();
+  private final NavigableMap<TermIndex, RaftConfigurationProto> configurations = new TreeMap<>();
+  private final NavigableMap<Long, Set<String>> committedMembers = new TreeMap<>();
+
+  Invariants(Schedule schedule, UUID group, Set<String> founders) {
+    this.schedule = schedule;
+    this.group = group;
+    committedMembers.put(-1L, founders);
+  }
+
+  private void require(boolean holds, String finding, Object... details) {
+    if (!holds) {
+      var _ = schedule.fail(finding + ": " + List.of(details) + " in " + Schedule.nameOf(group));
+    }
+  }
+
+  private Promises promisesOf(Machine machine) {
+    return promises.computeIfAbsent(machine.id, _ -> new Promises());
+  }
+
+  /** Excuses a replica that has lost its files. It must still not endanger committed entries. */
+  void forget(Machine machine) {
+    for (var last : promisesOf(machine).acknowledged.values()) {
+      var entry = committed.floorEntry(last.getIndex());
+      if (entry != null && entry.getValue().position.getTerm() == last.getTerm()) {
+        forgotten.put(machine.id, entry.getValue());
+      }
+    }
+    promises.remove(machine.id);
+    votes
+        .entrySet()
+        .removeIf(
+            vote -> vote.getKey().voter.equals(machine.id) && vote.getValue().equals(machine.id));
+  }
+
+  long commitIndex() {
+    return committed.isEmpty() ? -1 : committed.lastKey();
+  }
+
+  /** Returns an index that no log has reached, including the entries that were not sent yet. */
+  long lastIndex() {
+    return entries.keySet().stream().mapToLong(TermIndex::getIndex).max().orElse(0) + 10;
+  }
+
+  boolean wasMember(Machine machine) {
+    return committedMembers.values().stream().anyMatch(ids -> ids.contains(machine.id));
+  }
+
+  /** Returns true for a founder that has never applied an entry as a voting member. */
+  boolean hasMissedFounding(Machine machine) {
+    return committedMembers.get(-1L).contains(machine.id) && !established.contains(machine.id);
+  }
+
+  Set<String> members() {
+    return committedMembers.lastEntry().getValue();
+  }
+
+  /** Returns the sets of members of which a leader may need a majority. */
+  List<Set<String>> quorums() {
+    var all = new ArrayList<>(List.of(members()));
+    configurations.forEach(
+        (position, members) -> {
+          if (position.getIndex() >= committedMembers.lastKey()) {
+            all.add(ids(members.getPeersList()));
+            all.add(ids(members.getOldPeersList()));
+          }
+        });
+    all.removeIf(Set::isEmpty);
+    return all;
+  }
+
+  private static Set<String> ids(List<RaftPeerProto> peers) {
+    return peers.stream()
+        .map(peer -> peer.getId().toStringUtf8())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  void sent(Machine sender, Object message) {
+    if (message instanceof RequestVoteRequestProto) {
+      schedule.faults.notice(Nemesis.Moment.CANDIDACY, sender);
+    } else if (message instanceof InstallSnapshotRequestProto) {
+      schedule.faults.notice(Nemesis.Moment.SNAPSHOT, sender);
+    } else if (message instanceof AppendEntriesRequestProto request) {
+      long term = request.getLeaderTerm();
+      var first = leaders.putIfAbsent(term, sender.id);
+      require(first == null || first.equals(sender.id), "two leaders in one term", term, sender);
+      if (first == null) {
+        schedule.count("elections");
+        vote(sender, term, sender.id);
+        schedule.faults.notice(Nemesis.Moment.NEW_LEADER, sender);
+      }
+      long termBefore = request.getPreviousLog().getTerm();
+      for (var entry : request.getEntriesList()) {
+        boolean isFirst =
+            entry.getTerm() == term
+                && termBefore < term
+                && (termBefore > 0 || entry.getIndex() == 0);
+        if (isFirst && firstIndexes.putIfAbsent(term, entry.getIndex()) == null) {
+          checkElection(sender, entry);
+        }
+        termBefore = entry.getTerm();
+        proposed(sender, entry);
+      }
+    }
+  }
+
+  private void proposed(Machine leader, LogEntryProto entry) {
+    var position = TermIndex.valueOf(entry);
+    var known = entries.putIfAbsent(position, entry);
+    require(known == null || known.equals(entry), "two entries have one position", position);
+    if (known == null && entry.hasConfigurationEntry()) {
+      configurations.put(position, entry.getConfigurationEntry());
+      if (entry.getConfigurationEntry().getOldPeersCount() > 0) {
+        schedule.count("changes of members");
+        schedule.faults.notice(Nemesis.Moment.NEW_MEMBERS, leader);
+      }
+    }
+  }
+
+  private void checkElection(Machine leader, LogEntryProto first) {
+    long term = first.getTerm();
+    var members = ids(first.getConfigurationEntry().getPeersList());
+    long voteCount =
+        members.stream().filter(id -> leader.id.equals(votes.get(new Ballot(id, term)))).count();
+    require(voteCount > members.size() / 2, "a leader was not elected", leader, term, members);
+    for (var lost : committed.tailMap(first.getIndex()).values()) {
+      require(lost.term >= term, "a leader lacks a committed entry", leader, term, lost.position);
+    }
+    var before = committedMembers.lowerEntry(first.getIndex()).getValue();
+    long serverCount = Stream.concat(members.stream(), before.stream()).distinct().count();
+    require(
+        members.size() / 2 + before.size() / 2 + 2 > serverCount,
+        "two majorities have no common member",
+        before,
+        members);
+  }
+
+  private void vote(Machine voter, long term, String candidate) {
+    var first = votes.putIfAbsent(new Ballot(voter.id, term), candidate);
+    require(first == null || first.equals(candidate), "two votes in one term", voter, term);
+    promiseTerm(voter, term);
+  }
+
+  private void promiseTerm(Machine machine, long term) {
+    promisesOf(machine).term = Math.max(promisesOf(machine).term, term);
+  }
+
+  void received(Machine receiver, Object message) {
+    if (message instanceof AppendEntriesRequestProto request && request.getEntriesCount() > 0) {
+      promisesOf(receiver)
+          .acknowledged
+          .putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+    } else if (message instanceof InstallSnapshotRequestProto request) {
+      promisesOf(receiver)
+          .acknowledged
+          .putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+    }
+  }
+
+  /**
+   * @param requests those of the call, the newest last
+   */
+  void replied(Machine replica, List<Object> requests, Object message) {
+    if (message instanceof RequestVoteReplyProto reply
+        && reply.getServerReply().getSuccess()
+        && requests.getLast() instanceof RequestVoteRequestProto request
+        && !request.getPreVote()) {
+      long term = request.getCandidateTerm();
+      vote(replica, term, request.getServerRequest().getRequestorId().toStringUtf8());
+      promisesOf(replica).candidates.put(term, TermIndex.valueOf(request.getCandidateLastEntry()));
+      checkVotes(replica, term - 1);
+      var owed = forgotten.get(replica.id);
+      require(
+          owed == null
+              || term <= owed.term
+              || request.getCandidateLastEntry().getIndex() >= owed.position.getIndex(),
+          "a vote ignored a forgotten entry",
+          replica,
+          term);
+      schedule.faults.notice(Nemesis.Moment.VOTE, replica);
+    } else if (message instanceof AppendEntriesReplyProto reply
+        && reply.getResult() == AppendResult.SUCCESS
+        && !reply.getIsHearbeat()) {
+      acknowledged(
+          replica,
+          ((AppendEntriesRequestProto) requests.getLast()).getLeaderTerm(),
+          reply.getMatchIndex());
+    } else if (message instanceof InstallSnapshotReplyProto reply
+        && reply.getResult() == InstallSnapshotResult.SUCCESS
+        && ((InstallSnapshotRequestProto) requests.getLast()).getSnapshotChunk().getDone()) {
+      schedule.count("snapshots");
+      schedule.faults.notice(Nemesis.Moment.SNAPSHOT, replica);
+    }
+  }
+
+  private void acknowledged(Machine machine, long term, long index) {
+    promiseTerm(machine, term);
+    var position = TermIndex.valueOf(term, index);
+    var members = configurations.floorEntry(position);
+    // No commit depends on a replica that is being removed, or is not a member yet.
+    if (entries.containsKey(position)
+        && members != null
+        && ids(members.getValue().getPeersList()).contains(machine.id)) {
+      promisesOf(machine)
+          .acknowledged
+          .merge(term, position, BinaryOperator.maxBy(Comparator.naturalOrder()));
+      checkVotes(machine, term);
+    }
+    var replica = machine.replicas.get(group);
+    require(
+        schedule.preemptions.without(
+            () ->
+                replica.getInfo().getCurrentTerm() != term
+                    || replica.getRaftLog().getFlushIndex() >= index),
+        "an entry was acknowledged before its sync",
+        machine,
+        position);
+    schedule.faults.notice(Nemesis.Moment.ACKNOWLEDGEMENT, machine);
+  }
+
+  /** Requires that each candidate had what its voter acknowledged to the leader before. */
+  private void checkVotes(Machine voter, long afterTerm) {
+    var promised = promisesOf(voter);
+    promised
+        .candidates
+        .tailMap(afterTerm, false)
+        .forEach(
+            (term, last) -> {
+              var before = promised.acknowledged.lowerEntry(term);
+              if (before != null) {
+                require(
+                    before.getValue().compareTo(last) <= 0,
+                    "a vote ignored an acknowledged entry",
+                    voter,
+                    term,
+                    before.getValue(),
+                    last);
+              }
+            });
+  }
+
+  void applying(Machine machine, LogEntryProto entry) {
+    if (!established.contains(machine.id) && !machine.isResyncing(group)) {
+      established.add(machine.id);
+    }
+    long term =
+        schedule.preemptions.without(() -> machine.info(group).orElseThrow().getCurrentTerm());
+    var own =
+        new Committed(TermIndex.valueOf(entry), entry.getStateMachineLogEntry().getLogData(), term);
+    var first = committed.putIfAbsent(entry.getIndex(), own);
+    if (first != null) {
+      require(
+          first.position.equals(own.position) && first.commands.equals(own.commands),
+          "two entries were applied at one index",
+          machine,
+          own.position,
+          first.position);
+      return;
+    }
+    firstIndexes
+        .tailMap(term, false)
+        .forEach(
+            (later, index) ->
+                require(
+                    index > entry.getIndex(),
+                    "a leader lacks a committed entry",
+                    later,
+                    own.position));
+    if (configurations.containsKey(own.position)) {
+      committedMembers.put(entry.getIndex(), ids(configurations.get(own.position).getPeersList()));
+    }
+  }
+
+  /** Checks the term and the members that a replica uses. Threads: one of its process. */
+  void checkState(Machine machine, RaftServer.Division replica) {
+    synchronized (replica) {
+      if (replica.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {
+        return;
+      }
+      long promised = promisesOf(machine).term;
+      long applied = machine.appliedIndex(group);
+      long term = replica.getInfo().getCurrentTerm();
+      long membersIndex = replica.getRaftConf().getLogEntryIndex();
+
+      require(term >= promised, "a replica forgot its term", machine, term, promised);
+      var newest = promisesOf(machine).acknowledged.lastEntry();
+      long synced = schedule.preemptions.without(() -> replica.getRaftLog().getFlushIndex());
+      require(
+          newest == null || synced >= newest.getValue().getIndex() || machine.isResyncing(group),
+          "a replica lost an acknowledged entry",
+          machine,
+          synced);
+      var due = committedMembers.floorEntry(applied);
+      require(
+          membersIndex >= due.getKey(),
+          "a replica uses outdated members",
+          machine,
+          membersIndex,
+          due);
+    }
+  }
+}

@@ -1,0 +1,213 @@
+package ninebark.deploy.simulation.consensus;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Causes the faults of a schedule. Each schedule has only some kinds of faults (swarm testing). A
+ * fault comes at a random time, or at the next {@link Moment} of a random kind, because a state
+ * that lasts for a millisecond would otherwise hardly ever be hit.
+ */
+final class Nemesis {
+  enum Moment {
+    CANDIDACY,
+    VOTE,
+    NEW_LEADER,
+    ACKNOWLEDGEMENT,
+    NEW_MEMBERS,
+    SNAPSHOT,
+    SYNC,
+    PREEMPTION
+  }
+
+  enum Fault {
+    KILL,
+    POWER_CUT,
+    RESTART,
+    PAUSE,
+    /** All machines stand still, so that all their timeouts fire together. */
+    TIMEOUTS,
+    ISOLATION,
+    CUT_LINK,
+    ONE_WAY,
+    RESET,
+    SLOW_DRIVE,
+    HUNG_DRIVE,
+    FULL_DRIVE,
+    HAND_OVER,
+    LOST_FOLDER,
+    REVERT
+  }
+
+  private static final Duration LONGEST = Duration.ofSeconds(8);
+
+  private final Schedule schedule;
+  private final List<Fault> faults = new ArrayList<>();
+  private final Set<Moment> awaited = EnumSet.noneOf(Moment.class);
+  private final Set<Moment> noticed = EnumSet.noneOf(Moment.class);
+  private final List<Runnable> repairs = new ArrayList<>();
+  private final int intervalMillis;
+  private boolean isActive = true;
+
+  Nemesis(Schedule schedule) {
+    this.schedule = schedule;
+    while (faults.size() < 2) {
+      Stream.of(Fault.values())
+          .filter(each -> each != Fault.FULL_DRIVE && schedule.random.nextInt(3) == 0)
+          .forEach(faults::add);
+    }
+    intervalMillis = 1500 << schedule.random.nextInt(3);
+  }
+
+  void start() {
+    schedule.log("the faults are {}", faults);
+    schedule.network.faultPermille = schedule.any(List.of(0, 2, 5, 20));
+    plan();
+  }
+
+  private void plan() {
+    if (isActive) {
+      awaited.add(schedule.any(List.of(Moment.values())));
+      if (schedule.random.nextInt(3) == 0) {
+        strike(schedule.any(schedule.wanted()));
+      }
+      schedule.after(Duration.ofMillis(schedule.random.nextInt(intervalMillis)), this::plan);
+    }
+  }
+
+  /** Lets time pass until a moment of a random kind, if one comes soon. */
+  void awaitMoment() {
+    var moment =
+        schedule.random.nextBoolean() ? Moment.NEW_MEMBERS : schedule.any(List.of(Moment.values()));
+    noticed.clear();
+    for (int millis = 0; millis < 5000 && !noticed.contains(moment); millis++) {
+      schedule.scheduler.run(Duration.ofMillis(1));
+    }
+    schedule.scheduler.run(schedule.upTo(Duration.ofMillis(100)));
+  }
+
+  void notice(Moment moment, Machine machine) {
+    noticed.add(moment);
+    if (awaited.remove(moment)) {
+      schedule.after(
+          schedule.random.nextBoolean() ? Duration.ZERO : schedule.upTo(Duration.ofMillis(30)),
+          () -> strike(machine));
+    }
+  }
+
+  private void strike(Machine concerned) {
+    var victim =
+        switch (schedule.random.nextInt(4)) {
+          case 0 -> schedule.any(schedule.wanted());
+          case 1 -> schedule.leader().orElse(concerned);
+          default -> concerned;
+        };
+    if (isActive && victim.isWanted) {
+      var repair = cause(schedule.any(faults), victim);
+      var time =
+          schedule.random.nextBoolean()
+              ? schedule.upTo(LONGEST)
+              : Duration.ofMillis(schedule.random.nextLong(LONGEST.toMillis() / 2));
+      schedule.after(
+          time,
+          () -> {
+            if (repairs.remove(repair)) {
+              repair.run();
+            }
+          });
+    }
+  }
+
+  /** Causes a fault, which lasts until the returned action or {@link #repairAll} runs. */
+  Runnable cause(Fault fault, Machine victim) {
+    schedule.log("fault {} at {}", fault, victim);
+    schedule.count("faults");
+    try {
+      var undo = begin(fault, victim);
+      repairs.add(
+          () -> {
+            schedule.log("end of fault {} at {}", fault, victim);
+            undo.run();
+          });
+      return repairs.getLast();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private Runnable begin(Fault fault, Machine victim) throws IOException {
+    var pause = Duration.ofMillis(schedule.random.nextInt(3000));
+    switch (fault) {
+      case KILL -> victim.kill();
+      case POWER_CUT -> {
+        victim.kill();
+        victim.drive.cutPower();
+      }
+      case RESTART -> victim.restart();
+      case PAUSE -> victim.process.pause(pause);
+      case TIMEOUTS -> schedule.servers.forEach(each -> each.process.pause(pause));
+      case RESET -> schedule.network.reset(victim);
+      case HAND_OVER -> schedule.operator.handOver();
+      case LOST_FOLDER -> schedule.amnesia.loseFolder(victim);
+      case REVERT -> schedule.amnesia.revert(victim);
+      case ISOLATION -> {
+        return cut(victim, schedule.servers, true, true);
+      }
+      case CUT_LINK -> {
+        return cut(victim, List.of(schedule.any(schedule.wanted())), true, true);
+      }
+      case ONE_WAY -> {
+        boolean isOutgoing = schedule.random.nextBoolean();
+        return cut(victim, schedule.servers, isOutgoing, !isOutgoing);
+      }
+      case SLOW_DRIVE -> {
+        return degrade(victim.drive, Drive.Health.SLOW);
+      }
+      case HUNG_DRIVE -> {
+        return degrade(victim.drive, Drive.Health.HUNG);
+      }
+      case FULL_DRIVE -> {
+        return degrade(victim.drive, Drive.Health.FULL);
+      }
+    }
+    return victim::start;
+  }
+
+  private static Runnable degrade(Drive drive, Drive.Health health) {
+    drive.health = health;
+    return () -> drive.health = Drive.Health.GOOD;
+  }
+
+  private Runnable cut(
+      Machine victim, List<Machine> others, boolean isOutgoing, boolean isIncoming) {
+    Consumer<BiConsumer<Machine, Machine>> forLinks =
+        action -> {
+          for (var other : others) {
+            if (isOutgoing) {
+              action.accept(victim, other);
+            }
+            if (isIncoming) {
+              action.accept(other, victim);
+            }
+          }
+        };
+    forLinks.accept(schedule.network::cut);
+    return () -> forLinks.accept(schedule.network::connect);
+  }
+
+  /** Ends all faults, and causes no random ones any more. */
+  void repairAll() {
+    isActive = false;
+    schedule.network.faultPermille = 0;
+    repairs.forEach(Runnable::run);
+    repairs.clear();
+  }
+}

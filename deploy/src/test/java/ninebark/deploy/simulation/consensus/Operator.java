@@ -1,0 +1,138 @@
+package ninebark.deploy.simulation.consensus;
+
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import ninebark.metadata.Command;
+import ninebark.metadata.KeyPosition;
+import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
+import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.PartitionedIndex;
+import ninebark.storagenode.failure.Failures;
+
+/**
+ * Sets the index up from a gateway, and then changes it amid the faults. It either adds, removes
+ * and replaces servers, or splits the index and moves the new partition between the servers.
+ */
+final class Operator {
+  private interface Act {
+    void run() throws IOException;
+  }
+
+  private final Schedule schedule;
+  private final boolean changesMembers;
+  private PartitionedIndex index;
+  private boolean isReady;
+  private boolean isActive = true;
+
+  Operator(Schedule schedule) {
+    this.schedule = schedule;
+    changesMembers = schedule.random.nextInt(3) > 0;
+  }
+
+  /** Returns true when the index has its bucket and its partitions. */
+  boolean isReady() {
+    return isReady;
+  }
+
+  void stop() {
+    isActive = false;
+  }
+
+  void run() {
+    insist(
+        () ->
+            index =
+                PartitionedIndex.connect(
+                    schedule.everyServer,
+                    Schedule.TRANSPORT,
+                    schedule.limits,
+                    InstantSource.system(),
+                    new CompositeMeterRegistry()));
+    schedule.load.run(schedule.gateway, index);
+    insist(() -> index.submit(new Command.RaiseFeatureLevel(StoreTime.LEVEL)));
+    insist(() -> schedule.load.createBucket(index));
+    if (schedule.isSplit) {
+      var from = new KeyPosition(schedule.load.bucket.orElseThrow(), Load.KEYS.getLast());
+      insist(
+          () ->
+              index.submit(
+                  new Command.SplitPartition(
+                      from, Schedule.PARTITION, schedule.founders.replicas().subList(0, 3))));
+    }
+    isReady = true;
+    while (changesMembers && isActive) {
+      var _ = attempt(schedule.isSplit ? this::movePartition : this::changeServers);
+      schedule.sleep(Duration.ofMillis(schedule.random.nextInt(4000)));
+    }
+  }
+
+  private void insist(Act act) {
+    while (!attempt(act)) {
+      schedule.sleep(Duration.ofMillis(100));
+    }
+  }
+
+  private boolean attempt(Act act) {
+    try {
+      act.run();
+      return true;
+    } catch (IOException failure) {
+      schedule.log("the operator's command failed: {}", Failures.describe(failure));
+      return false;
+    }
+  }
+
+  private void movePartition() throws IOException {
+    var replicas = new ArrayList<>(schedule.founders.replicas());
+    Collections.shuffle(replicas, schedule.random);
+    var partition = index.partitions().getLast().query(new Query.ReadPartitionBounds()).own();
+    schedule.log("the partition moves to {}", replicas.subList(0, 3));
+    index.submit(new Command.PlacePartition(partition.orElseThrow(), replicas.subList(0, 3)));
+  }
+
+  private void changeServers() throws IOException {
+    try (var members = IndexMembers.connect(schedule.everyServer, Schedule.TRANSPORT)) {
+      var current = members.list().stream().map(IndexMembers.Member::id).toList();
+      var leaver = schedule.any(current);
+      var joiner =
+          schedule.servers.stream()
+              .filter(each -> !schedule.invariants(Schedule.ROOT).wasMember(each))
+              .findFirst();
+      if (current.size() > 3 && (current.size() > 4 || schedule.random.nextBoolean())) {
+        schedule.log("the operator removes {}", leaver);
+        members.remove(leaver);
+      } else if (joiner.isPresent()) {
+        joiner.get().isWanted = true;
+        joiner.get().start();
+        schedule.sleep(Duration.ofSeconds(1));
+        schedule.log("the operator adds {}", joiner.get());
+        if (schedule.random.nextBoolean()) {
+          members.add(joiner.get().peer);
+        } else {
+          members.replace(leaver, joiner.get().peer);
+        }
+      }
+    }
+  }
+
+  void handOver() {
+    var group = schedule.any(schedule.groups());
+    var successor = schedule.any(List.copyOf(schedule.invariants(group).members()));
+    schedule.gateway.process.start(
+        "hand-over",
+        () ->
+            attempt(
+                () -> {
+                  try (var members =
+                      IndexMembers.connect(schedule.everyServer.of(group), Schedule.TRANSPORT)) {
+                    members.transferLeadership(successor);
+                  }
+                }));
+  }
+}

@@ -1,0 +1,341 @@
+package ninebark.deploy.simulation.consensus;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import ninebark.deploy.simulation.Scheduler;
+import ninebark.deploy.simulation.Violation;
+import ninebark.metadata.raft.IndexGroup;
+import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.IndexTransport;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.DivisionInfo;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One history of an index with three to five servers, in which a seed decides everything.
+ *
+ * <p>It has three phases. First, clients and an operator work amid faults. Then only a majority is
+ * healthy, which must serve the clients. In the end all machines are healthy, and each member must
+ * catch up. The {@link Invariants} hold throughout.
+ */
+final class Schedule {
+  static final IndexTransport TRANSPORT = new IndexTransport.PlaintextOnLoopback();
+  static final UUID ROOT = new UUID(1, 1);
+  static final UUID PARTITION = new UUID(1, 2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
+  private static final int MAX_SERVERS = 7;
+  private static final Duration MAX_WAIT = Duration.ofMinutes(2);
+  private static final Duration TICK = Duration.ofMillis(250);
+
+  /** The faults of the machines outside the healthy majority. */
+  private static final List<Nemesis.Fault> LASTING_FAULTS =
+      Stream.of(System.getProperty("ninebark.lasting", "POWER_CUT,ISOLATION").split(",", -1))
+          .map(Nemesis.Fault::valueOf)
+          .toList();
+
+  final Random random;
+  final Scheduler scheduler;
+  final boolean isSplit;
+  final IndexLimits limits;
+  final List<Machine> servers = new ArrayList<>();
+  final Machine gateway;
+  final IndexGroup founders;
+  final IndexGroup everyServer;
+  final GrpcNetwork network = new GrpcNetwork(this);
+  final Amnesia amnesia = new Amnesia(this);
+  final Preemptions preemptions;
+  final Nemesis faults;
+  final Load load;
+  final Operator operator;
+  private final Map<UUID, Invariants> invariants = new TreeMap<>();
+  private final Map<String, Long> counts;
+
+  /**
+   * @param counts receives how often each kind of event happened
+   */
+  Schedule(long seed, Path folder, Map<String, Long> counts) {
+    this.counts = counts;
+    random = new Random(new SplittableRandom(seed).nextLong());
+    scheduler = new Scheduler(random);
+    isSplit = random.nextInt(3) == 0;
+    int founderCount = any(isSplit ? List.of(4, 4, 5) : List.of(3, 3, 3, 4, 5));
+    limits =
+        IndexLimits.DEFAULT
+            .withSnapshots(
+                any(List.of(3, 10, 1000)),
+                1 << 20,
+                any(List.of(0, 2, 10)),
+                any(List.of(1024, 8192)))
+            .withSubmitTimeout(Duration.ofSeconds(5));
+    for (int number = 0; number < (isSplit ? founderCount : MAX_SERVERS); number++) {
+      var server = new Machine(this, number, folder);
+      server.isFounder = number < founderCount;
+      server.isWanted = server.isFounder;
+      servers.add(server);
+    }
+    gateway = new Machine(this, 'z' - 'a', folder);
+    everyServer = new IndexGroup(ROOT, servers.stream().map(each -> each.peer).toList());
+    founders = new IndexGroup(ROOT, everyServer.peers().subList(0, founderCount));
+    addGroup(ROOT, founderCount);
+    if (isSplit) {
+      addGroup(PARTITION, 3);
+    }
+    preemptions = new Preemptions(this);
+    faults = new Nemesis(this);
+    load = new Load(this);
+    operator = new Operator(this);
+  }
+
+  private void addGroup(UUID group, int memberCount) {
+    var ids = servers.stream().limit(memberCount).map(each -> each.id).toList();
+    invariants.put(group, new Invariants(this, group, new TreeSet<>(ids)));
+  }
+
+  /** Runs the schedule, and returns its first finding. */
+  Optional<Throwable> run() {
+    SimulatedCalls.enter(this);
+    Thread.setDefaultUncaughtExceptionHandler(this::uncaught);
+    try {
+      servers.forEach(Machine::start);
+      gateway.boot();
+      gateway.process.start("operator", operator::run);
+      if (random.nextInt(5) > 0) {
+        await("no start without faults", operator::isReady);
+      }
+      preemptions.start();
+      faults.start();
+      scheduler.run(Duration.ofSeconds(5 + random.nextInt(20)));
+      // The lasting faults begin at a critical moment too.
+      faults.awaitMoment();
+      operator.stop();
+      preemptions.end();
+      faults.repairAll();
+      serveWithMajority();
+      faults.repairAll();
+      recover();
+      load.requireLinearizable();
+    } catch (Violation found) {
+      scheduler.fail(found);
+    } finally {
+      Thread.setDefaultUncaughtExceptionHandler(null);
+      servers.forEach(Machine::kill);
+      scheduler.close();
+    }
+    return scheduler.failure();
+  }
+
+  /** A thread of Ratis may end by an exception. What counts is whether the group goes on. */
+  private void uncaught(Thread thread, Throwable failure) {
+    log("thread {} failed", thread.getName(), failure);
+    if (failure instanceof Error || thread.getName().matches(".*/(main|client|operator|stop)")) {
+      scheduler.fail(failure);
+    }
+  }
+
+  private void serveWithMajority() {
+    var healthy = new ArrayList<>(wanted());
+    var candidates = new ArrayList<>(healthy);
+    Collections.shuffle(candidates, random);
+    leader().filter(_ -> random.nextInt(4) > 0).ifPresent(candidates::addFirst);
+    for (var machine : candidates) {
+      if (healthy.remove(machine)) {
+        if (isMajority(healthy)) {
+          var _ = faults.cause(any(LASTING_FAULTS), machine);
+        } else {
+          healthy.add(machine);
+        }
+      }
+    }
+    long begun = load.now();
+    // A change of members that was under way may still take the majority away.
+    await(
+        "no progress with the majority " + healthy,
+        () -> load.hasProgressedSince(begun) || !isMajority(healthy));
+  }
+
+  private boolean isMajority(List<Machine> machines) {
+    return groups().stream()
+        .allMatch(
+            group -> {
+              var voters =
+                  machines.stream()
+                      .filter(each -> !lacksVote(each, group))
+                      .map(each -> each.id)
+                      .toList();
+              return invariants(group).quorums().stream()
+                  .allMatch(
+                      members ->
+                          members.stream().filter(voters::contains).count() > members.size() / 2);
+            });
+  }
+
+  /**
+   * Returns true for the members that PARTITIONS.md excuses from voting: one that has forgotten
+   * entries, and one that has missed the beginning of its group.
+   */
+  boolean lacksVote(Machine machine, UUID group) {
+    return amnesia.victim().filter(machine::equals).isPresent()
+        || invariants(group).hasMissedFounding(machine);
+  }
+
+  private void recover() {
+    long begun = load.now();
+    await("no progress with all machines", () -> load.hasProgressedSince(begun));
+    for (var group : groups()) {
+      long committed = invariants(group).commitIndex();
+      await(
+          "a member does not catch up",
+          () ->
+              servers.stream()
+                  .filter(each -> invariants(group).members().contains(each.id))
+                  .allMatch(
+                      each ->
+                          each.index.isPresent()
+                              && each.appliedIndex(group) >= committed
+                              && !each.isResyncing(group)));
+    }
+    for (var server : servers) {
+      if (Files.exists(server.folder.resolve("kept"))) {
+        throw fail(server + " reports lost writes");
+      }
+    }
+  }
+
+  private void await(String finding, BooleanSupplier condition) {
+    log("waiting, to rule out: {}", finding);
+    var end = scheduler.elapsed().plus(MAX_WAIT);
+    while (scheduler.failure().isEmpty() && !condition.getAsBoolean()) {
+      if (scheduler.elapsed().compareTo(end) > 0) {
+        throw fail(finding + describe());
+      }
+      scheduler.run(TICK);
+    }
+  }
+
+  private String describe() {
+    var text = new StringBuilder();
+    invariants.forEach(
+        (group, its) -> {
+          text.append("\n  ")
+              .append(nameOf(group))
+              .append(' ')
+              .append(its.quorums().stream().distinct().toList());
+          wanted().forEach(each -> text.append("\n    ").append(each.describe(group)));
+        });
+    return text.toString();
+  }
+
+  static String nameOf(UUID group) {
+    return group.equals(ROOT) ? "the root partition" : "the data partition";
+  }
+
+  List<UUID> groups() {
+    return List.copyOf(invariants.keySet());
+  }
+
+  Invariants invariants(UUID group) {
+    return invariants.get(group);
+  }
+
+  /** Returns the invariants that a request concerns, if it is one of Raft. */
+  Optional<Invariants> invariantsOf(Object request) {
+    Optional<RaftRpcRequestProto> header =
+        switch (request) {
+          case AppendEntriesRequestProto append -> Optional.of(append.getServerRequest());
+          case RequestVoteRequestProto vote -> Optional.of(vote.getServerRequest());
+          case InstallSnapshotRequestProto chunk -> Optional.of(chunk.getServerRequest());
+          default -> Optional.empty();
+        };
+    return header.map(
+        each -> invariants(RaftGroupId.valueOf(each.getRaftGroupId().getId()).getUuid()));
+  }
+
+  /** Returns the servers that were started at some time. */
+  List<Machine> wanted() {
+    return servers.stream().filter(each -> each.isWanted).toList();
+  }
+
+  /** Returns a server that believes that it leads the last partition. */
+  Optional<Machine> leader() {
+    return servers.stream()
+        .filter(each -> each.info(groups().getLast()).filter(DivisionInfo::isLeader).isPresent())
+        .findFirst();
+  }
+
+  /** Returns the machine of the running thread. */
+  Machine machine() {
+    for (var server : servers) {
+      if (server.process.equals(scheduler.current())) {
+        return server;
+      }
+    }
+    return gateway;
+  }
+
+  Machine machineAt(int port) {
+    return servers.get(port - Machine.FIRST_PORT);
+  }
+
+  <T> T any(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** Returns a time between a thousandth of the limit and the limit, of any order of magnitude. */
+  Duration upTo(Duration limit) {
+    return Duration.ofNanos((long) (limit.toNanos() / StrictMath.pow(1000, random.nextDouble())));
+  }
+
+  /** Runs an action later, outside of any process. It must not wait. */
+  void after(Duration delay, Runnable action) {
+    var _ = scheduler.after(delay, action);
+  }
+
+  /** Runs a task later on a thread of the running process. */
+  void later(Duration delay, Runnable task) {
+    var process = scheduler.current();
+    after(delay, () -> process.start("timer", task));
+  }
+
+  /** Stops the running thread, whether it is interrupted or not. */
+  void sleep(Duration time) {
+    var woken = new CompletableFuture<Void>();
+    after(time, () -> woken.complete(null));
+    woken.join();
+  }
+
+  void count(String events) {
+    counts.merge(events, 1L, Long::sum);
+  }
+
+  void log(String format, Object... arguments) {
+    LOG.warn(format, arguments);
+  }
+
+  /** Ends the schedule with a finding, which the caller may also throw. */
+  Violation fail(String finding) {
+    var violation = new Violation(finding);
+    log("finding: {}", finding);
+    scheduler.fail(violation);
+    return violation;
+  }
+}
