@@ -194,7 +194,12 @@ public final class FailureDomains {
   public Optional<PhysicalDrive> driveBelow(Drive folder) {
     var names = Hardware.of(folder).names();
     return drives.stream()
-        .filter(drive -> !Collections.disjoint(drive.hardware.names(), names))
+        .filter(
+            drive ->
+                !Collections.disjoint(drive.hardware.names(), names)
+                    || (folder.device().startsWith("/dev/")
+                        && drive.folders.stream()
+                            .anyMatch(own -> own.drive().device().equals(folder.device()))))
         .min(Comparator.comparing(PhysicalDrive::name));
   }
 

@@ -111,7 +111,7 @@ record OwnEntry(
       listening = listenProvisionally(listening, self.port());
       if (attempt % ATTEMPTS_PER_WARNING == 0) {
         LOG.warn(
-            "this machine no longer has its address {}, and reaches no other member. If all machines have moved, start them with --peers and the new address of one of them. --cluster-address names this machine's new address",
+            "this machine no longer has its address {}, and waits for another member. If all machines have moved, each needs --peers and the new address of one of them. --cluster-address names this machine's new address",
             self.host());
       }
       Joining.pause();

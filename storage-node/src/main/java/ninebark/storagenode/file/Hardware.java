@@ -92,6 +92,14 @@ public record Hardware(List<String> names, Basis basis, boolean isMirror) {
         return misdeclared();
       }
     }
+    // A degraded RAID 1 looks like this.
+    if (mirror && declared.isEmpty() && basis == Basis.DETECTED && names.size() == 1) {
+      return misdeclared();
+    }
+    // A named volume still fails with any of its drives.
+    while (!declared.isEmpty() && declared.size() < names.size()) {
+      declared.add(declared.getFirst() + "/" + (declared.size() + 1));
+    }
     return declared.isEmpty()
         ? new Hardware(names, basis, mirror)
         : new Hardware(declared, Basis.DECLARED, mirror);

@@ -35,6 +35,9 @@ final class MovePlanner {
   private record Target(
       PlacementGroup group, int shard, DiskLocation to, GroupSpread spread, long shardsOnNode) {}
 
+  /** A small drive must not get a shard of every group merely because it is another drive. */
+  private static final int MAX_OVERLOAD = 2;
+
   private final ClusterMap map;
   private final List<DiskLocation> targets;
   private final Map<GroupId, PlacementGroup> groups = new LinkedHashMap<>();
@@ -142,6 +145,11 @@ final class MovePlanner {
         .boxed()
         .flatMap(shard -> targets(group, shard, _ -> true).stream())
         .filter(target -> GroupSpread.BY_SURVIVAL.compare(target.spread, now) > 0)
+        .filter(
+            target ->
+                now.isWorseOverAzsThan(target.spread)
+                    || target.spread.nodes() > now.nodes()
+                    || disks.cost(target.to) <= MAX_OVERLOAD * disks.cost(source(target)))
         .filter(target -> room.isEmpty() || room.get().fits(target.to.disk(), group.scheme()))
         .filter(target -> mayFollow(target, now))
         .min(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.FailureDomains.PhysicalDrive;
@@ -45,6 +46,14 @@ public record StripeSpread(List<Holder> holders, int spareShards) {
       found.add(of(drives, group.scheme().m() - missing.size()));
     }
     return found;
+  }
+
+  /** Returns the weakest stripes that have not yet left the folder on which a server began. */
+  public static List<StripeSpread> retiring(ClusterMap map, Predicate<DiskId> isAbsent) {
+    return map.groups().stream()
+        .filter(group -> map.isRetiring(group.id()))
+        .flatMap(group -> weakest(group, map.domains(), isAbsent).stream())
+        .toList();
   }
 
   /** Returns the spread of shards that lie on these drives, one for each entry. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -127,5 +128,14 @@ class DrivesTest {
     Files.delete(system.resolve("proc/self/mountinfo"));
     assertThat(new Drives(system).find(Path.of("/mnt/a")))
         .isEqualTo(new Drive("/mnt/a", "", "", ""));
+  }
+
+  @Test
+  void a_declaration_makes_no_mirror_of_one_real_drive_and_hides_no_drive_of_a_volume() {
+    var one = Hardware.of("A", Hardware.Basis.DETECTED);
+    assertThat(one.declared(List.of("mirror")).format()).isEqualTo("A; misdeclared");
+    assertThat(
+            one.and(Hardware.of("B", Hardware.Basis.DETECTED)).declared(List.of("name lv")).names())
+        .hasSize(2);
   }
 }

@@ -305,7 +305,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         classes.configured());
   }
 
-  private Result calculate(LiveClaims.Snapshot now) {
+  private synchronized Result calculate(LiveClaims.Snapshot now) {
     var basis = basis(now);
     var claims = claims(now);
     var result = new Result(basis, claims, summary(now, claims));
@@ -320,7 +320,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   /**
    * Returns the figures for {@code status}, which are calculated again if the store has changed.
    */
-  public DurabilityStatus status() {
+  public synchronized DurabilityStatus status() {
     var now = snapshot();
     return recent
         .filter(last -> last.basis.equals(basis(now)))
@@ -365,7 +365,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
         claims.stream()
             .filter(one -> one.name().equals(StorageClasses.STANDARD))
             .findFirst()
-            .map(one -> figures(now, one)));
+            .map(one -> figures(now, one)),
+        now.reencoding().earlierSchemes());
   }
 
   private DurabilityStatus.Figures figures(LiveClaims.Snapshot now, LiveClaims.ClassClaim one) {

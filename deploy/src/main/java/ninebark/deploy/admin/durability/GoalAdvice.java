@@ -32,6 +32,8 @@ record GoalAdvice(
   private static final List<Duration> REPLACEMENT_TIMES =
       List.of(Duration.ofDays(1), Duration.ofHours(12), Duration.ofHours(6));
 
+  private static final String REBALANCE =
+      "run 'ninebark rebalance start', which spreads the shards over more drives";
   private static final int MAX_ADDED_DISKS = 8;
   private static final int SAMPLE_GROUPS = 8;
 
@@ -44,6 +46,9 @@ record GoalAdvice(
       return Optional.empty();
     }
     var complete = claim.complete();
+    if (reachesGoal(complete.loss()) && !snapshot.map().retiringDisks().isEmpty()) {
+      return Optional.of("wait until all objects have moved from the data folder to the drives");
+    }
     if (reachesGoal(complete.loss())) {
       var weakest = claim.weakestOlder();
       return Optional.of(
@@ -63,6 +68,9 @@ record GoalAdvice(
               .or(this::disksAndScheme)
               .orElse("use more or smaller drives, or lower durability.goal-nines"));
     }
+    if (!steps.contains(REBALANCE) && gainsByRebalancing()) {
+      steps.add(REBALANCE);
+    }
     if (needsKeyBackup()) {
       steps.add("copy the root key with 'ninebark keys backup FILE'");
     }
@@ -70,6 +78,14 @@ record GoalAdvice(
       steps.add("keep the index on three " + (snapshot.hasAzs() ? "machines" : "drives"));
     }
     return Optional.of(String.join("; also ", steps));
+  }
+
+  /** Rebalancing costs nothing, so it is worth a step even if it does not reach the goal. */
+  private boolean gainsByRebalancing() {
+    var tree = LiveClaims.domains(snapshot, claim.longTerm().kind());
+    return tree.hasSharedDrives()
+        && loss(snapshot, config, one -> sample(tree, one.scheme()).orElseGet(() -> placed(one)))
+            < NOTABLE_SHARE * loss(snapshot, config, this::placed);
   }
 
   private boolean needsKeyBackup() {
@@ -161,10 +177,7 @@ record GoalAdvice(
       var tree = withMoreDrives(LiveClaims.domains(snapshot, kind), added);
       if (reachesGoalWith(
           loss(grown, config, one -> sample(tree, one.scheme()).orElseGet(() -> placed(one))))) {
-        return Optional.of(
-            added > 0
-                ? add
-                : "run 'ninebark rebalance start', which spreads the shards over more drives");
+        return Optional.of(added > 0 ? add : REBALANCE);
       }
       for (var scheme : SchemeChoice.STRONG) {
         var other = new StripeKind(scheme, kind.deviceClass(), kind.compression());

@@ -401,7 +401,13 @@ final class LiveClaims {
             .min()
             .orElse(scheme.m());
     // The weakest stripe counts as if it stayed in its current state for a year.
-    double loss = risks.loss(scheme, present);
+    double loss =
+        risks.loss(
+            scheme,
+            Stream.concat(
+                    present.stream(),
+                    StripeSpread.retiring(snapshot.map, snapshot.isAbsent).stream())
+                .toList());
     return new Encoding(
         kind,
         missingTime(snapshot, kind, config),

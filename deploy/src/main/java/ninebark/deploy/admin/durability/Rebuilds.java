@@ -139,6 +139,9 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
 
   /** Returns these disks and some more like the slowest, with the data spread over all. */
   Rebuilds plus(int diskCount) {
+    if (diskCount == 0) {
+      return this;
+    }
     var like = slowest();
     int count = disks.size() + diskCount;
     long moved = like.bytes * diskCount / Math.max(1, count);

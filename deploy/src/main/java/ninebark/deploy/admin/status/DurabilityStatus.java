@@ -3,6 +3,8 @@ package ninebark.deploy.admin.status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.Nines;
 
 /**
@@ -10,11 +12,15 @@ import ninebark.erasure.durability.Nines;
  *
  * @param rebuildTime the time in which the slowest drive would be rebuilt
  * @param figures empty if STANDARD is not stored on the disks
+ * @param earlierSchemes the codes that no storage class uses any more, but that hold data
  */
 public record DurabilityStatus(
-    Duration rebuildTime, List<Shortfall> belowGoal, Optional<Figures> figures) {
+    Duration rebuildTime,
+    List<Shortfall> belowGoal,
+    Optional<Figures> figures,
+    Set<Scheme> earlierSchemes) {
   static final DurabilityStatus OK =
-      new DurabilityStatus(Duration.ZERO, List.of(), Optional.empty());
+      new DurabilityStatus(Duration.ZERO, List.of(), Optional.empty(), Set.of());
 
   /**
    * The nines of the storage class STANDARD, for its data as it is stored now.

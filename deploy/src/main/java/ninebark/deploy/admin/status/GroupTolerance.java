@@ -92,6 +92,9 @@ record GroupTolerance(
         drives = Math.min(drives, spread.survivedDrives());
       }
     }
+    for (var spread : StripeSpread.retiring(snapshot.map(), _ -> false)) {
+      drives = Math.min(drives, spread.survivedDrives());
+    }
     return new GroupTolerance(
         kind,
         groups.size(),

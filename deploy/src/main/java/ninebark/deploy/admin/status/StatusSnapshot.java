@@ -3,12 +3,15 @@ package ninebark.deploy.admin.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.stream.Stream;
+import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.record.RequestFailures;
@@ -223,7 +226,18 @@ record StatusSnapshot(
 
   /** Returns the codes that no storage class uses any more, but that may still hold objects. */
   List<StripeKind> earlierKinds() {
-    return member.map(MemberStatus::earlierKinds).orElse(List.of());
+    return Stream.concat(
+            member.stream().flatMap(one -> one.earlierKinds().stream()), earlierKindsWithData())
+        .distinct()
+        .toList();
+  }
+
+  /** Returns those of them in which data was found. */
+  Stream<StripeKind> earlierKindsWithData() {
+    return trouble.durability.earlierSchemes().stream()
+        .sorted(Comparator.comparing(Scheme::toString))
+        .map(StripeKind::of)
+        .filter(kind -> !map.groups(kind).isEmpty());
   }
 
   boolean isReadable(DiskId id) {

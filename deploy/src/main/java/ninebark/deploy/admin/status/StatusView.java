@@ -248,9 +248,7 @@ public record StatusView(
             .min(Comparator.comparingInt(GroupTolerance::usualDrives))
             .orElseThrow();
     int remaining =
-        Stream.concat(
-                one.kinds().stream(),
-                snapshot.member().stream().flatMap(MemberStatus::earlierKindsWithData))
+        Stream.concat(one.kinds().stream(), snapshot.earlierKindsWithData())
             .map(now.kinds()::get)
             .mapToInt(snapshot.dataFolders()::remainingRedundancy)
             .min()

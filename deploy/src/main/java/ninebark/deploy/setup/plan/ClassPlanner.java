@@ -18,6 +18,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.placement.Placement;
+import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -130,7 +131,19 @@ final class ClassPlanner {
     return Stream.of(forGoal(name, byFolders), byFolders.usual())
         .filter(isPlaced)
         .findFirst()
-        .orElse(wanted);
+        .orElseGet(
+            () ->
+                sharesDrivesAlready() && !tree.dividesSingleDrives()
+                    ? forGoal(name, byFolders)
+                    : wanted);
+  }
+
+  /** Owners add drives when a store is full, so that must not switch it to much narrower codes. */
+  private boolean sharesDrivesAlready() {
+    return map.activeGroups().stream()
+        .anyMatch(
+            group ->
+                StripeSpread.complete(group, map.domains()).holders().size() < group.scheme().n());
   }
 
   /** Returns one disk for each drive, with the size of the whole drive. */

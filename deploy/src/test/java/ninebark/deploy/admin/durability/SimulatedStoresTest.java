@@ -44,6 +44,7 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.Placement;
+import ninebark.storagenode.placement.Relocation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -404,5 +405,24 @@ class SimulatedStoresTest {
     var old = store(layout, true);
     assertThat(ClusterPlan.classes(old.map(), config).longTermKinds())
         .containsEntry("STANDARD", kind(old));
+  }
+
+  @Test
+  void a_further_drive_does_not_switch_an_old_store_to_narrow_codes() throws Exception {
+    var old = store("444", true);
+    var grown = ((Relocation.Result.Planned) Relocation.add(old.map(), disks("4442"))).map();
+
+    var scheme = ClusterPlan.classes(grown, config).longTermKinds().get("STANDARD").scheme();
+    assertThat(scheme.k()).isGreaterThanOrEqualTo(kind(old).scheme().k());
+  }
+
+  @Test
+  void new_drives_raise_the_nines_only_when_the_data_has_left_the_first_folder() throws Exception {
+    var old = store("g", false);
+    var drives = disks("g11111111").subList(16, 24);
+    var moving = ((Relocation.Result.Planned) Relocation.retire(old.map(), drives)).map();
+
+    assertThat(live(moving, StripeKind.of(Scheme.rs(5, 3))).classes().getFirst().nines())
+        .isLessThan(2);
   }
 }

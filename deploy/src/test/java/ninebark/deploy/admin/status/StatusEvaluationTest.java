@@ -993,10 +993,8 @@ class StatusEvaluationTest {
                         List.of(below),
                         Optional.of(
                             new DurabilityStatus.Figures(
-                                13.29,
-                                8.47,
-                                Optional.of("only a second site"),
-                                Optional.empty()))));
+                                13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
+                        Set.of()));
     assertThat(StatusReport.of(StatusView.of("", evaluated(), Optional.empty())))
         .startsWith("OK")
         .contains(
