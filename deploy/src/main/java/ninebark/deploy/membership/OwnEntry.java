@@ -38,7 +38,7 @@ record OwnEntry(
     var self = file.get().self();
     if (!address.equals(self.address()) && responds(self, file.get().keys())) {
       throw new NotAdmittedException(
-          "the member %s runs at %s, so either that machine or this one is a clone. Find out which is the original, and never start the other again"
+          "the member %s runs at %s, so one of these two machines is a clone. Find out which is the original, and never start the other again"
               .formatted(self.name(), HostPort.format(self.address())));
     }
     // An address at which this machine cannot listen must not get onto the list.

@@ -28,15 +28,12 @@ import ninebark.storagenode.Stripes;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the newest readable snapshots of the partitions of an index among the stripes, and restores
  * them as the rows of one partition. Threads: one.
  */
 final class RestoredSnapshots {
-  private static final Logger LOG = LoggerFactory.getLogger(RestoredSnapshots.class);
 
   private final Path work;
   private final UUID cluster;
