@@ -45,7 +45,7 @@ public record StoreCore(
     StripeClock creationTimes,
     Host host) {
   /**
-   * What the workers need of the machine on which they run.
+   * The parts of their machine that the workers need.
    *
    * @param isInCluster true if other processes share the disks and the background work
    * @param indexFolder lies on the same device as the journal
