@@ -291,8 +291,9 @@ final class PartitionReplica implements IndexInspector, AutoCloseable {
     }
   }
 
+  /** A removed replica never receives the end of its removal, so previous members do not count. */
   private boolean isMember(RaftIndex replica) {
-    return replica.groupMembers().all().contains(server.id());
+    return replica.peers().stream().anyMatch(peer -> peer.getId().toString().equals(server.id()));
   }
 
   private boolean seemsOutside() {
