@@ -19,6 +19,7 @@ import ninebark.gateway.s3.origin.Origins;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Query;
+import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;

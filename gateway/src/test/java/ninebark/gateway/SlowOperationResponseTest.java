@@ -19,6 +19,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.ForwardingIndex;
 import ninebark.metadata.Index;
 import ninebark.metadata.Reply;
+import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

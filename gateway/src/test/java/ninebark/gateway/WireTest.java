@@ -18,6 +18,7 @@ import ninebark.gateway.http.HttpConfig;
 import ninebark.gateway.http.message.Headers;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.http.message.Target;
+import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -131,7 +131,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns the earlier codes that may hold objects. */
-  List<StripeKind> kinds() {
+  public List<StripeKind> kinds() {
     return withObjects().stream().map(group -> StripeKind.of(group.scheme())).distinct().toList();
   }
 

@@ -1,11 +1,14 @@
 package ninebark.deploy.process;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,44 +20,38 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import ninebark.bench.report.Summary;
 import ninebark.deploy.admin.disk.DiskEndpoints;
-import ninebark.deploy.admin.lifecycle.DocumentRules;
+import ninebark.deploy.membership.EarlierCodes;
+import ninebark.deploy.membership.Machine;
+import ninebark.deploy.membership.Machines;
+import ninebark.deploy.membership.MapChanges;
+import ninebark.deploy.membership.MapUpkeep;
+import ninebark.deploy.membership.MemberClasses;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.deploy.setup.plan.JoiningDisks;
-import ninebark.gateway.Gateway;
-import ninebark.gateway.GatewayConfig;
+import ninebark.erasure.Scheme;
 import ninebark.gateway.access.Account;
 import ninebark.gateway.access.Accounts;
-import ninebark.gateway.access.identities.SecretBox;
+import ninebark.gateway.client.S3Provider;
 import ninebark.gateway.events.destination.DestinationConfig;
-import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.http.message.QueryParameters;
 import ninebark.gateway.protocol.digest.Md5;
+import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.record.audit.AuditLog;
-import ninebark.gateway.remote.replication.IdentityReplication;
-import ninebark.gateway.remote.replication.ReplicatedBuckets;
-import ninebark.gateway.remote.replication.Replication;
 import ninebark.gateway.remote.replication.SiteStatus;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.targets.Bandwidth;
-import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTarget;
-import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.minio.StoreReport;
-import ninebark.lifecycle.garbage.GarbageCollectionConfig;
-import ninebark.lifecycle.garbage.GarbageCollector;
-import ninebark.lifecycle.pack.CompactionProgress;
-import ninebark.lifecycle.pack.PackCompactor;
-import ninebark.lifecycle.pack.ReencodingWorker;
-import ninebark.lifecycle.rules.LifecycleConfig;
-import ninebark.lifecycle.rules.LifecycleWorker;
-import ninebark.lifecycle.rules.TransitionWorker;
+import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.BucketName;
@@ -74,21 +71,9 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionSelector;
-import ninebark.metadata.lease.BackgroundLeader;
-import ninebark.metadata.lifecycle.RemoteClasses;
-import ninebark.metadata.lifecycle.TieringConfig;
-import ninebark.metadata.pack.LedgerBuilder;
 import ninebark.metadata.partition.PartitionSplit;
 import ninebark.metadata.time.ProcessClock;
 import ninebark.metadata.time.Timekeeper;
-import ninebark.scrubber.Scrubber;
-import ninebark.scrubber.failover.DiskFailover;
-import ninebark.scrubber.rebalance.RebalanceConfig;
-import ninebark.scrubber.rebalance.Rebalancer;
-import ninebark.scrubber.rebalance.StripeRebalancer;
-import ninebark.scrubber.repair.RepairConfig;
-import ninebark.scrubber.scrub.ScrubConfig;
-import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
@@ -98,22 +83,21 @@ import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.StripeId;
-import ninebark.storagenode.StripeKind;
-import ninebark.storagenode.background.ClientTraffic;
 import ninebark.storagenode.file.DiskFiles;
+import ninebark.storagenode.fixture.Changed;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.stripe.CacheConfig;
 import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.stripe.StripeConfig;
-import ninebark.storagenode.stripe.StripeStore;
 import ninebark.storagenode.task.DiskTasks;
-import ninebark.storagenode.task.NodePacks;
 import ninebark.storagenode.task.TaskRunner;
-import ninebark.storagenode.trace.Tracer;
+import ninebark.storagenode.trust.ProcessRole;
 
 /**
- * A gateway with its background work, put together as in {@link Store}. Its disks and its index are
- * those of other processes.
+ * A member with a gateway, and what operators and checks ask of it. It consists of the product's
+ * own {@link StoreWorkers}, {@link S3Service} and {@link MapUpkeep}, on a {@link StoreCore} whose
+ * disks and log are simulated.
  */
 public final class SimulatedGateway {
   /** Port of the S3 endpoint. */
@@ -131,11 +115,13 @@ public final class SimulatedGateway {
 
   private static final int PAGE_SIZE = 1000;
 
-  /** Small stripes, so that objects have several. */
+  /** Small stripes, so that objects have several, and those above 64 KiB fill packs. */
   private static final StripeConfig STRIPES =
       new StripeConfig(
           2 << 20,
+          Optional.of(256L << 20),
           1 << 20,
+          new CacheConfig(1 << 20, Optional.empty(), 1 << 20),
           new StripeConfig.Internal(
               64 << 10,
               32 << 10,
@@ -148,236 +134,139 @@ public final class SimulatedGateway {
               Duration.ofSeconds(1),
               Duration.ofMinutes(1)));
 
-  /** Times that differ from a real server's, so that everything happens within hours. */
-  public record Times(Duration grace, Duration garbageGrace, Duration orphanAge, Duration check) {}
-
-  private final Index index;
-  private final Disks disks;
-  private final CurrentClusterMap map;
-  private final Scrubber scrubber;
-  private final ReencodingWorker reencodings;
-  private final BackgroundLeader backgroundLeader;
-  private final ReplicationTargets replicationTargets;
-  private final Map<String, AdminEndpoint> diskPages;
-  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-
   /**
-   * Starts a gateway with all its background work.
+   * What the simulation provides in place of folders, Ratis and the protocols between members.
    *
-   * @param host the address of its host
-   * @param receiver the web server that gets notifications
+   * @param index connects to the index with the clock of the process
    * @param journal the folder of the scrubber's journal
+   * @param removed the names of former members
    */
-  public SimulatedGateway(
-      InetAddress host,
-      InetSocketAddress receiver,
-      Function<InstantSource, Index> connector,
+  public record Surroundings(
+      Function<InstantSource, Index> index,
       Timekeeper.Peers peers,
       Disks disks,
       DiskTasks onNodes,
       DiskFiles journal,
-      StripeKind kind,
-      byte[] rootKey,
-      Times times)
-      throws IOException {
+      Set<String> removed) {}
 
-    this.disks = disks;
+  private final Index index;
+  private final Disks disks;
+  private final CurrentClusterMap map;
+  private final Set<String> removed;
+  private final StoreWorkers workers;
+  private final S3Service service;
+  private final EarlierCodes earlierCodes;
+  private final Map<String, AdminEndpoint> diskPages;
+  private final PrometheusMeterRegistry meters =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+  /** Starts a gateway with all its background work. */
+  public SimulatedGateway(NinebarkConfig config, Surroundings around) throws IOException {
     var clock = new ProcessClock(InstantSource.system());
-    index = connector.apply(clock);
-    var time =
-        new Timekeeper(
-            clock, index, Optional.of(peers), new Timekeeper.Settings(times.orphanAge, false));
-    time.awaitTime(Deadline.after(Duration.ZERO));
-    time.start();
-    var creationTimes = new StripeClock(clock);
-    map = new CurrentClusterMap(index, index.query(new Query.ReadClusterMap()).orElseThrow());
-    creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
-    var cipher = new DataCipher(rootKey);
-    var classes = StorageClasses.of(Map.of(StorageClasses.STANDARD, kind.scheme()));
-    var usual = LifecycleConfig.DEFAULT;
-    var lifecycle =
-        new LifecycleConfig(
-            DAY,
-            usual.actionsPerSecond(),
-            usual.transitionBytesPerSecond(),
-            usual.busySharePercent(),
-            usual.internal());
-    var traffic = new ClientTraffic();
-    var tasks = new ClusterTasks(index, onNodes, new TaskRunner(disks::disk), meters);
-    backgroundLeader =
-        BackgroundLeader.start(
-            index,
-            BackgroundLeader.LEASE,
-            time::isOwnClockRight,
-            creationTimes::setGcWatermark,
-            meters);
-    var repair = RepairConfig.DEFAULT.withGrace(times.grace);
-    var scrub = ScrubConfig.DEFAULT;
-    scrubber =
-        Scrubber.open(
-            journal,
-            map,
-            disks,
-            tasks,
-            index,
-            Optional.of(new SharedScrubState(index)),
-            () -> new IndexInspector.Inspection(0, List.of()),
-            repair,
-            new ScrubConfig(
-                Duration.ofHours(6),
-                Duration.ofHours(6),
-                scrub.maxBytesPerSecond(),
-                times.check,
-                scrub.startDelay()),
-            traffic,
-            backgroundLeader::isHeld,
+    var inputs =
+        new Store.Inputs(
+            around.peers.self(),
+            config,
+            Map.of(),
             clock,
-            meters);
-    var watcher =
-        new DiskFailover(
-            map,
-            disks::disk,
-            id -> disks.status(id).fault(),
-            backgroundLeader::isHeld,
-            _ -> {},
-            () -> scrubber.check().request(),
-            repair,
-            Duration.ofSeconds(1));
-    watcher.noteDisks();
-    var rebalancer =
-        new Rebalancer(
-            map,
-            disks::disk,
-            tasks,
-            this::areDisksNeeded,
-            loss -> scrubber.repair().report(loss),
-            backgroundLeader::isHeld,
-            clock,
-            RebalanceConfig.DEFAULT,
-            meters);
-    var stripes =
-        new StripeStore(
-            STRIPES,
-            cipher,
-            map,
-            disks::disk,
-            creationTimes,
-            SimulatedGateway::random,
-            scrubber,
-            traffic,
-            StripeStore.ClientServices.NONE,
-            meters);
-    stripes.delegatePacksTo(new NodePacks(tasks, map, disks::disk));
-    var stripeRebalancer =
-        new StripeRebalancer(
-            map,
-            disks::disk,
-            tasks,
-            index,
-            stripes,
-            this::areDisksNeeded,
-            loss -> scrubber.repair().report(loss),
-            backgroundLeader::isHeld,
-            creationTimes,
-            RebalanceConfig.DEFAULT,
-            meters);
-    var garbageCollector =
-        new GarbageCollector(
-            index,
-            stripes,
-            GarbageCollector.EarlyErasure.NONE,
-            clock,
-            new GarbageCollectionConfig(times.garbageGrace, times.orphanAge),
-            creationTimes::setGcWatermark,
-            meters);
-    var transitions =
-        new TransitionWorker(
-            index,
-            stripes,
-            classes::longTermKinds,
-            RemoteClasses.NONE,
-            map,
-            () -> random().nextLong() & Long.MAX_VALUE,
-            scrubber::clientsAreBusy,
-            lifecycle);
-    var lifecycleWorker =
-        new LifecycleWorker(
-            index,
-            new DocumentRules(index, TieringConfig.DEFAULT),
-            transitions,
-            clock,
-            lifecycle,
-            meters);
-    var compactor =
-        new PackCompactor(
-            index,
-            stripes,
-            map,
-            disks::status,
-            transitions::throttleFor,
-            new CompactionProgress(),
-            meters);
-    reencodings =
-        new ReencodingWorker(
-            index, stripes, map, transitions, compactor::request, clock, lifecycle, meters);
-    var rootKeys = RootKeys.of(rootKey);
-    var gateway =
-        Gateway.start(
-            new InetSocketAddress(PORT),
-            Optional.empty(),
-            config(receiver),
-            new Accounts(List.of(new Account(OWNER, "root", Map.of(ACCESS_KEY, SECRET_KEY)))),
-            new SecretBox(rootKeys),
-            cipher,
-            index,
-            stripes,
-            classes,
-            Md5.JDK,
-            lifecycle.day(),
-            (_, _) -> {},
-            random(),
-            clock,
-            traffic,
-            Tracer.LOCAL,
-            AuditLog.NONE,
-            meters);
-    gateway.minio().setReport(new AlwaysReady());
-    replicationTargets = gateway.replicationTargets();
-
-    var copies =
-        new Replication(index, replicationTargets, new UUID(0, 1), gateway.storedBytes(), traffic);
-    replicationTargets.setTest(copies::test);
-    var sender = new ChangeSender("replication", copies, index, clock, meters);
-    gateway.feeds().add(sender);
-    replicationTargets.setProgress(new ReplicationProgress(clock.instant(), sender::failures));
-    var identities = new IdentityReplication(gateway.identities().shared(), clock);
-    var replicated =
-        new ReplicatedBuckets(index, replicationTargets, copies, identities, clock, meters);
+            new SecureRandom(),
+            meters,
+            new OpenResources());
+    var core = open(inputs, around);
+    index = core.index();
+    disks = core.disks();
+    map = core.map();
+    removed = around.removed;
+    workers = new StoreWorkers(inputs, core, this::runningReads);
+    service =
+        new S3Service(
+            inputs, workers, Optional.empty(), Md5.JDK, AuditLog.NONE, config::drainTimeout);
+    service.gateway.minio().setReport(new AlwaysReady());
+    var changes = new MapChanges(index, map, config, this::machines);
+    earlierCodes = workers.earlierCodes(changes);
+    var self = member(inputs.name(), "az-1");
+    var upkeep =
+        new MapUpkeep(
+            changes,
+            () -> changes.updateDisks(self, List.of()),
+            earlierCodes,
+            workers.isBackgroundLeader);
     diskPages =
         new DiskEndpoints(
                 map,
                 disks,
                 JoiningDisks.OF_MEMBER,
-                rebalancer,
-                stripeRebalancer,
+                workers.rebalancer,
+                workers.stripeRebalancer,
                 false,
-                watcher::untilFailed,
+                workers.diskFailover::untilFailed,
                 _ -> Optional.empty(),
                 () -> {},
                 clock,
                 Path.of(""))
             .endpoints();
-    new LedgerBuilder(index, scrubber::clientsAreBusy, clock).start(backgroundLeader::isHeld);
-    scrubber.start();
-    watcher.start();
-    rebalancer.start();
-    stripeRebalancer.start();
-    compactor.start(backgroundLeader::isHeld);
-    reencodings.start(backgroundLeader::isHeld);
-    garbageCollector.start(backgroundLeader::isHeld);
-    lifecycleWorker.start(backgroundLeader::isHeld);
-    gateway.feeds().start(backgroundLeader::isHeld);
-    replicated.start(backgroundLeader::isHeld);
+    core.time().start();
+    workers.start();
+    service.start(workers.isBackgroundLeader);
+    upkeep.start();
+  }
+
+  private static StoreCore open(Store.Inputs inputs, Surroundings around) throws IOException {
+    var clock = inputs.clock();
+    var index = around.index.apply(clock);
+    var time =
+        new Timekeeper(clock, index, Optional.of(around.peers), inputs.config().timekeeping());
+    time.awaitTime(Deadline.after(Duration.ZERO));
+
+    var map = new CurrentClusterMap(index, index.query(new Query.ReadClusterMap()).orElseThrow());
+    var creationTimes = new StripeClock(clock);
+    creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
+    var rootKeys = RootKeys.of(new byte[RootKeys.KEY_BYTES]);
+    var cipher = new DataCipher(rootKeys);
+    var tiers = new Tiers(index, cipher, S3Provider::new, clock, inputs.meters());
+    return new StoreCore(
+        map.get().cluster(),
+        index,
+        time,
+        map,
+        around.disks,
+        new ClusterTasks(
+            index, around.onNodes, new TaskRunner(around.disks::disk), inputs.meters()),
+        rootKeys,
+        cipher,
+        new Accounts(List.of(new Account(OWNER, "root", Map.of(ACCESS_KEY, SECRET_KEY)))),
+        tiers,
+        new StorageClasses(new MemberClasses(map, inputs.config()), tiers),
+        creationTimes,
+        new StoreCore.Host(
+            true,
+            Optional.empty(),
+            Path.of(""),
+            Path.of(""),
+            around.journal,
+            () -> new IndexInspector.Inspection(0, List.of()),
+            _ -> {}));
+  }
+
+  private RunningReads runningReads() {
+    return service.gateway.runningReads();
+  }
+
+  /** Returns the members that have disks. Invitations and keys are not simulated. */
+  private Machines machines() {
+    return new Machines(
+        map.get().disks().stream().map(disk -> member(disk.node(), disk.az())).distinct().toList());
+  }
+
+  private Machine member(String name, String az) {
+    var machine =
+        Machine.of(
+            name,
+            az,
+            InetSocketAddress.createUnresolved(name, Machine.DEFAULT_PORT),
+            name,
+            Set.of(ProcessRole.STORAGE));
+    return removed.contains(name) ? machine.removed() : machine;
   }
 
   /** Moves the cursors of a bucket's targets to the end. Returns the number of skipped changes. */
@@ -405,31 +294,45 @@ public final class SimulatedGateway {
         .flatMap(SiteStatus::equalAt);
   }
 
-  private static GatewayConfig config(InetSocketAddress receiver) {
-    var usual = GatewayConfig.DEFAULT;
+  /**
+   * Returns a configuration with which everything happens within hours.
+   *
+   * @param receiver the web server that gets notifications
+   * @param scheme empty to let the members choose their codes
+   */
+  public static NinebarkConfig config(InetSocketAddress receiver, Optional<Scheme> scheme)
+      throws ConfigException {
     var url = "http://" + receiver.getAddress().getHostAddress() + ":" + receiver.getPort() + "/";
-    return new GatewayConfig(
-        usual.http(),
-        usual.baseDomains(),
-        usual.pathPrefixes(),
-        usual.limits(),
-        usual.website(),
-        usual.signatureVersionTwo(),
-        usual.legacyBucketDefaults(),
-        usual.minioCompatibility(),
-        usual.ldap(),
-        usual.openid(),
-        usual.openidRoutes(),
+    var destination =
+        new DestinationConfig(
+            url, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Map.of());
+    var config =
+        ConfigFile.override(
+            NinebarkConfig.DEFAULT,
+            Map.of(
+                "repair.grace",
+                "15 min",
+                "garbage-collection.orphan-age",
+                "2 h",
+                "scrub.flash-interval",
+                "6 h",
+                "scrub.hdd-interval",
+                "6 h",
+                "scrub.check-interval",
+                "1 h",
+                "lifecycle.day-length",
+                DAY.toSeconds() + " s"),
+            "simulation");
+    config = Changed.with(config, "listen", new InetSocketAddress(PORT));
+    config = Changed.with(config, "stripes", STRIPES);
+    config =
+        Changed.with(
+            config,
+            "gateway",
+            Changed.with(config.gateway(), "destinations", Map.of("simulated", destination)));
+    return config.withClasses(
         Map.of(
-            "simulated",
-            new DestinationConfig(
-                url,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Map.of())),
-        usual.clientMemoryBytes());
+            StorageClasses.STANDARD, Changed.with(StorageClassConfig.DEFAULT, "scheme", scheme)));
   }
 
   private static URI endpoint(InetAddress host) {
@@ -447,8 +350,10 @@ public final class SimulatedGateway {
         new ReplicationTarget(
             endpoint(host), replica, ACCESS_KEY, SECRET_KEY, Bandwidth.UNLIMITED, false);
 
-    replicationTargets.add(
-        index.query(new Query.FindBucket(new BucketName(bucket))).orElseThrow(), target);
+    service
+        .gateway
+        .replicationTargets()
+        .add(index.query(new Query.FindBucket(new BucketName(bucket))).orElseThrow(), target);
     return target.arn();
   }
 
@@ -468,26 +373,24 @@ public final class SimulatedGateway {
     return response.status() == 200 ? Optional.empty() : Optional.of(response.text());
   }
 
+  public boolean isDrained(DiskId disk) throws IOException {
+    var now = map.refresh();
+    return now.draining().contains(disk) && now.groupsUsing(disk).isEmpty();
+  }
+
   /** Adds the disk of a new node. Returns false if that is refused. */
   public boolean addDisk(DiskLocation location) throws IOException {
     return map.change(now -> Relocation.add(now, List.of(location)))
         instanceof Relocation.Result.Planned;
   }
 
-  private static RandomGenerator random() {
-    return ThreadLocalRandom.current();
-  }
-
-  private boolean areDisksNeeded() {
-    return scrubber.clientsAreBusy() || scrubber.repair().isUrgent();
-  }
-
   public CurrentClusterMap map() {
     return map;
   }
 
-  public Scrubber scrubber() {
-    return scrubber;
+  /** Returns the value of a counter since this process has started. */
+  public double counter(String name) {
+    return meters.get(name).counter().count();
   }
 
   /** Returns the stripes of an object; none if it is short, or does not exist. */
@@ -561,7 +464,7 @@ public final class SimulatedGateway {
 
   /** Starts to move all objects into packs. */
   public boolean pack() throws IOException {
-    return reencodings.startClass(Reencoding.ALL);
+    return workers.reencodings.startClass(Reencoding.ALL);
   }
 
   /** Merges any partition with the one before it. Returns false if there is none. */
@@ -581,7 +484,8 @@ public final class SimulatedGateway {
   /** Returns the bytes that requests occupy. */
   public double usedMemory() {
     return Stream.of("ninebark.s3.clients.bytes", "ninebark.stripes.memory.bytes")
-        .mapToDouble(name -> meters.get(name).gauge().value())
+        .flatMap(name -> meters.get(name).gauges().stream())
+        .mapToDouble(Gauge::value)
         .sum();
   }
 
@@ -616,7 +520,10 @@ public final class SimulatedGateway {
         return Optional.of(group.toString());
       }
     }
-    var losses = scrubber.repair().losses();
+    if (!earlierCodes.kinds().isEmpty()) {
+      return Optional.of("data in earlier codes: " + earlierCodes.kinds());
+    }
+    var losses = workers.scrubber.repair().losses();
     return losses.isEmpty() ? Optional.empty() : Optional.of("to repair: " + losses);
   }
 

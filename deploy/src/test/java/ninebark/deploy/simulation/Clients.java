@@ -45,6 +45,9 @@ final class Clients {
   /** More than a gateway keeps in memory while the disks are slow. */
   private static final int LARGE_BYTES = 5_000_000;
 
+  /** More than a stripe of a real store holds. */
+  static final int PACKED_BYTES = (4 << 20) + 50_000;
+
   /** More than the index stores inline. */
   private static final int STRIPED_BYTES = 20_000;
 
@@ -130,6 +133,7 @@ final class Clients {
   private boolean isStopped;
   private boolean isCalm;
   private int running;
+  private int restartCount;
 
   /**
    * @param others gateways of the replica
@@ -191,6 +195,7 @@ final class Clients {
   final class Session {
     private final List<InetSocketAddress> gateways;
     private S3Client client;
+    private int knownRestartCount = restartCount;
 
     Session() {
       this(original);
@@ -209,7 +214,8 @@ final class Clients {
     /** Sends a request; fails if its outcome is unknown. */
     HttpConnection.Response send(
         String method, String path, String query, Headers headers, byte[] body) throws IOException {
-      if (scheduler.random().nextInt(20) == 0) {
+      if (scheduler.random().nextInt(20) == 0 || knownRestartCount != restartCount) {
+        knownRestartCount = restartCount;
         client.close();
         client = connect();
       }
@@ -256,6 +262,29 @@ final class Clients {
     for (int number = 0; number < SOURCES; number++) {
       create(session, SOURCE_PREFIX + number, Headers.EMPTY, newBody());
     }
+  }
+
+  /** Creates an object that is long enough to be uploaded in packs. */
+  void createLarge() throws InterruptedException {
+    create(new Session(), "large-" + lastValue, Headers.EMPTY, newBody(PACKED_BYTES));
+  }
+
+  /** Creates an object that lies in stripes, and reads it until each cache would admit it. */
+  void readOften() throws IOException, InterruptedException {
+    var session = new Session();
+    var key = "popular";
+    create(session, key, Headers.EMPTY, newBody(STRIPED_BYTES));
+    for (int count = 0; count < 3 * original.gateways.size(); count++) {
+      read(session, key);
+    }
+  }
+
+  /** Checks that an object which expires after a day outlives a short event. */
+  void keepYoungObjectDuring(Network.Action event) throws IOException, InterruptedException {
+    var young = new ExpiringObjects(scheduler);
+    young.put(new Session(), newBody());
+    event.run();
+    young.check(new Session());
   }
 
   /**
@@ -422,6 +451,11 @@ final class Clients {
       }
     }
     running--;
+  }
+
+  /** Makes all sessions connect again, because their gateways were restarted on purpose. */
+  void reconnect() {
+    restartCount++;
   }
 
   /** Lets clients begin again. */

@@ -216,7 +216,7 @@ final class Faults {
   private void setClocks(List<Network.Host> hosts) {
     var processes = hosts.stream().map(Network.Host::process).toList();
     var random = world.random;
-    boolean isLarge = random.nextBoolean();
+    boolean isLarge = random.nextBoolean() && world.hasStoreTime();
     var error =
         isLarge
             ? Duration.ofDays(random.nextInt(-MAX_CLOCK_ERROR_DAYS, MAX_CLOCK_ERROR_DAYS))

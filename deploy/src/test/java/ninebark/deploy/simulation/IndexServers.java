@@ -85,9 +85,9 @@ final class IndexServers {
     }
   }
 
-  /** Starts the process of a server. */
+  /** Starts a server in the new process of its host. */
   void start(Network.Host host) {
-    host.boot();
+
     logs().forEach(log -> log.on(host).ifPresent(ReplicatedLog.Replica::restart));
     host.run("partitions", () -> maintain(host));
   }
@@ -131,10 +131,9 @@ final class IndexServers {
         .anyMatch(next -> next.group().equals(group));
   }
 
-  /** Adds a server with a replica of each partition. */
+  /** Adds a server with a replica of each partition, which is off. */
   void join(Network.Host host) {
     logs().forEach(log -> log.join(host));
-    start(host);
   }
 
   /** Removes a server if another server has taken its place; returns false until then. */
@@ -182,7 +181,7 @@ final class IndexServers {
         return new ClockReadings(readings, voterCount);
       }
 
-      /** A gateway has no replica. */
+      /** The simulated log chooses its leaders without regard to their clocks. */
       @Override
       public void handOver(List<String> successors) {}
     };

@@ -158,7 +158,9 @@ final class Network {
 
   /** Interrupts one direction between two hosts. */
   void interrupt(Host from, Host to) {
-    interrupted.add(new Link(from.name, to.name));
+    if (from != to) {
+      interrupted.add(new Link(from.name, to.name));
+    }
   }
 
   /** Interrupts both directions between all hosts of two sites. */

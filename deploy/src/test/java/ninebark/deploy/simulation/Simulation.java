@@ -27,10 +27,18 @@ final class Simulation {
   private static final int CLIENT_COUNT = 5;
   private static final Duration CLIENT_PAUSE = Duration.ofSeconds(2);
   private static final Speeds SPEEDS = new Speeds();
+
+  /** The commands that must give a seed the same history, whatever was simulated before it. */
+  private static final Set<String> REPLAYABLE = Set.of("replay", "run", "count");
+
+  private static final long SMALLEST_CLUSTER_SEED = 18;
   private static final int MAX_POLLS = 10_000;
 
   /** Maximum number of seeds to detect a planted fault. A time limit depends on the machine. */
   private static final int SEARCHED_CLUSTERS = 60;
+
+  /** This cluster has frequent crashes and elections, so a fault of the log shows at once. */
+  private static final long FIRST_SEARCHED_SEED = 26;
 
   /** If a real thread took part, a few of so many histories would differ. */
   private static final int MONITOR_HISTORIES = 30;
@@ -67,7 +75,11 @@ final class Simulation {
     // Repairs wait until the fastest codec of this processor is known.
     var _ = Codecs.selectWithin(Duration.ofMinutes(1));
     // The first use of a class may need more steps, so it must not be part of a history.
-    var _ = simulate(0, ReplicatedLog.Fault.NONE, Duration.ofSeconds(10));
+    if (REPLAYABLE.contains(arguments[0])) {
+      var _ = simulate(0, ReplicatedLog.Fault.NONE, Duration.ofSeconds(10));
+    } else {
+      var _ = busyHistory(SMALLEST_CLUSTER_SEED, Duration.ofSeconds(10));
+    }
     boolean isGood =
         switch (arguments[0]) {
           case "replay" -> isGood(Long.parseLong(arguments[1]), BUSY_TIME);
@@ -155,14 +167,15 @@ final class Simulation {
       long seed, ReplicatedLog.Fault fault, Duration busyTime, Set<Faults.Kind> without)
       throws IOException {
     boolean isAged = busyTime.equals(BUSY_TIME) && seed % AGED_PART == 0;
-    return simulate(new World(seed, fault, without), busyTime, isAged);
+    return simulate(new World(seed, fault, without), busyTime, () -> {}, isAged);
   }
 
-  private static Result simulate(World world, Duration busyTime, boolean isAged)
+  private static Result simulate(World world, Duration busyTime, Runnable lastFault, boolean isAged)
       throws IOException {
     var violation = Optional.<Throwable>empty();
     try {
       SPEEDS.measure(world, () -> world.run(CLIENT_COUNT, CLIENT_PAUSE, busyTime));
+      lastFault.run();
       world.finish(isAged);
     } catch (RuntimeException found) {
       violation = Optional.of(found);
@@ -225,7 +238,7 @@ final class Simulation {
   private static boolean survivesWrongClocks(long seed) throws IOException {
     var world = new World(seed, ReplicatedLog.Fault.NONE, Set.of());
     world.faults().choose(Duration.ofSeconds(5), Faults.Kind.CLOCK);
-    return isGood(seed, simulate(world, SHORT_BUSY_TIME, true));
+    return isGood(seed, simulate(world, SHORT_BUSY_TIME, world::jumpWithAllClocks, true));
   }
 
   private static boolean isRepeatable(long seed) throws IOException {
@@ -248,8 +261,7 @@ final class Simulation {
   }
 
   private static boolean isFound(ReplicatedLog.Fault fault) throws IOException {
-    // Seed 1 simulates two large sites, which takes several times as long as the next ones.
-    for (long seed = 2; seed < 2 + SEARCHED_CLUSTERS; seed++) {
+    for (long seed = FIRST_SEARCHED_SEED; seed < FIRST_SEARCHED_SEED + SEARCHED_CLUSTERS; seed++) {
       var result = simulate(seed, fault, SHORT_BUSY_TIME);
       System.out.printf(
           "seed %d: %s%n", seed, result.violation.map(Throwable::toString).orElse("nothing found"));

@@ -42,8 +42,8 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
     return jar;
   }
 
-  /** Runs some processes at once, and fails with their output and the advice if one fails. */
-  public void run(int processCount, List<String> options, List<String> arguments, String advice)
+  /** Runs some processes at once, and returns their output. A failure also shows the advice. */
+  public String run(int processCount, List<String> options, List<String> arguments, String advice)
       throws IOException, InterruptedException {
     var agent = agent();
     var command =
@@ -90,6 +90,7 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
       for (var process : processes) {
         assertThat(process.waitFor()).as("%s%n%s", text, advice).isZero();
       }
+      return text.toString();
     } finally {
       processes.forEach(Process::destroyForcibly);
     }

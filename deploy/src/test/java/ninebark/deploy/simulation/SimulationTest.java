@@ -1,5 +1,6 @@
 package ninebark.deploy.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import ninebark.metadata.StoreTime;
 import ninebark.storagenode.fixture.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,36 +39,33 @@ class SimulationTest {
   private static final long PROCESS_MINUTES = 45;
 
   /** A seed also decides the shape of its cluster, and with it the CPU time of the simulation. */
-  private static final String SMALL_CLUSTER_SEED = "2";
+  private static final String EQUAL_MACHINES_SEED = "14";
 
-  private static final String LARGE_SITES_SEED = "1";
+  private static final String CLOCKS_SEED = "18";
+  private static final String SEPARATE_ROLES_SEED = "28";
+  private static final String NARROW_CODE_SEED = "9";
+  private static final String LARGE_SITES_SEED = "31";
 
   @TempDir private Path folder;
 
-  /** Returns the feature level of the clusters, which is that of a new store by default. */
-  private static int featureLevel() {
-    return Integer.getInteger("ninebark.level", StoreTime.LEVEL);
-  }
-
-  /** Runs {@link Simulation} with these arguments. */
-  private void simulate(String... arguments) throws IOException, InterruptedException {
-    simulate(1, arguments);
+  /** Runs {@link Simulation} with these arguments, and returns its output. */
+  private String simulate(String... arguments) throws IOException, InterruptedException {
+    return simulate(1, arguments);
   }
 
   /** Runs {@link Simulation} in some processes at once, which choose different seeds. */
-  private void simulate(int processCount, String... arguments)
+  private String simulate(int processCount, String... arguments)
       throws IOException, InterruptedException {
     // The optimizing compiler pays off after minutes.
     var compiler =
         Long.getLong(LONG_RUN) == null ? "-XX:TieredStopAtLevel=1" : "-XX:+TieredCompilation";
-    var level = "-Dninebark.level=" + featureLevel();
     var sockets = "-Djava.nio.channels.spi.SelectorProvider=" + SimulatedSockets.class.getName();
-    process()
+    return process()
         .run(
             processCount,
-            List.of(compiler, level, sockets),
+            List.of(compiler, sockets),
             List.of(arguments),
-            "Replay a seed with " + REPLAY + "N " + level);
+            "Replay a seed with " + REPLAY + "N");
   }
 
   private SimulationProcess process() {
@@ -81,7 +78,14 @@ class SimulationTest {
 
   @Test
   void a_cluster_keeps_its_guarantees_for_some_minutes() throws IOException, InterruptedException {
-    simulate("short", SMALL_CLUSTER_SEED);
+    assertThat(simulate("short", EQUAL_MACHINES_SEED)).contains("EQUAL_MACHINES", "RS(3,3)");
+  }
+
+  @Test
+  @Tag("gate")
+  void members_with_separate_roles_keep_their_guarantees()
+      throws IOException, InterruptedException {
+    assertThat(simulate("short", SEPARATE_ROLES_SEED)).contains("SEPARATE_ROLES", "RS(5,4)");
   }
 
   @Test
@@ -93,14 +97,14 @@ class SimulationTest {
   @Test
   @Tag("soak")
   void a_destroyed_az_is_repaired_and_replaced() throws IOException, InterruptedException {
-    simulate("az", System.getProperty("ninebark.seed", SMALL_CLUSTER_SEED));
+    simulate("az", System.getProperty("ninebark.seed", NARROW_CODE_SEED));
   }
 
   @Test
   @Tag("gate")
   void clocks_that_err_by_years_delete_nothing_early_and_stop_no_rule()
       throws IOException, InterruptedException {
-    simulate("clocks", System.getProperty("ninebark.seed", SMALL_CLUSTER_SEED));
+    simulate("clocks", System.getProperty("ninebark.seed", CLOCKS_SEED));
   }
 
   @Test
@@ -110,19 +114,14 @@ class SimulationTest {
         "metadata/src/main/java/ninebark/metadata/StoreTime.java",
         "Math.min(steadyMillis, wallMillis)",
         "wallMillis");
-    assertThatThrownBy(
-            () -> {
-              for (int seed = 2; seed < 10; seed++) {
-                simulate("clocks", Integer.toString(seed));
-              }
-            })
+    assertThatThrownBy(() -> simulate("clocks", CLOCKS_SEED))
         .hasMessageContaining("was deleted before its time");
   }
 
   @Test
   @Tag("gate")
   void the_same_seed_gives_the_same_history() throws IOException, InterruptedException {
-    simulate("repeat", Soak.choose(SMALL_CLUSTER_SEED, LARGE_SITES_SEED));
+    simulate("repeat", Soak.choose(EQUAL_MACHINES_SEED, LARGE_SITES_SEED));
   }
 
   @Test

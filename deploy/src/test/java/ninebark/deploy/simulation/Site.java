@@ -4,22 +4,26 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.process.SimulatedGateway;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
-import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.file.SimulatedFiles;
-import ninebark.storagenode.placement.Placement;
 import ninebark.storagenode.shard.SimulatedNodeDisk;
 
 /** The machines of one cluster, and what survives their processes. */
@@ -32,11 +36,20 @@ final class Site {
   static final Duration RESTART_DELAY = Duration.ofSeconds(5);
 
   private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(1);
-  private static final byte[] ROOT_KEY = new byte[32];
+  private static final int DISKS_OF_EQUAL_MACHINE = 2;
+  private static final int MIN_NODES = 4;
 
-  private static final SimulatedGateway.Times TIMES =
-      new SimulatedGateway.Times(
-          Duration.ofMinutes(15), Duration.ofMinutes(15), Duration.ofHours(2), Duration.ofHours(1));
+  /** The members with which a cluster begins. Those that join later have one role. */
+  enum Shape {
+    /** Separate roles, and a configured code that leaves disks for handoffs and drains. */
+    NARROW_CODE,
+
+    /** Separate roles, and codes that the members choose again whenever their disks change. */
+    SEPARATE_ROLES,
+
+    /** Three machines, each with a gateway, an index replica and disks in one process. */
+    EQUAL_MACHINES
+  }
 
   /** A host that runs a gateway, and what survives its process. */
   static final class GatewayHost {
@@ -64,7 +77,7 @@ final class Site {
     T run(SimulatedGateway gateway) throws IOException;
   }
 
-  final StripeKind kind;
+  final Shape shape;
   final IndexServers index;
   final List<NetworkDisks.Node> nodes = new CopyOnWriteArrayList<>();
   final List<GatewayHost> gateways = new ArrayList<>();
@@ -72,10 +85,13 @@ final class Site {
   /** The number of tasks of each kind that its storage nodes have got from gateways. */
   final Map<String, Integer> servedTasks = new TreeMap<>();
 
+  /** The names of former members. */
+  final Set<String> removed = new HashSet<>();
+
   private final String prefix;
   private final Network network;
   private final Random random;
-  private final InetSocketAddress receiver;
+  private final NinebarkConfig config;
   private final UUID cluster;
   private final ClusterMap firstMap;
   private int nodeCount;
@@ -88,6 +104,7 @@ final class Site {
    */
   Site(
       String prefix,
+      Shape shape,
       int maxNodes,
       Network network,
       InetSocketAddress receiver,
@@ -95,33 +112,53 @@ final class Site {
       throws IOException {
     this.prefix = prefix;
     this.network = network;
-    this.receiver = receiver;
+    this.shape = shape;
     random = network.scheduler().random();
     var replicas = new ArrayList<Network.Host>();
     for (int count = 0; count < REPLICA_COUNT; count++) {
-      replicas.add(newReplica());
+      replicas.add(
+          shape == Shape.EQUAL_MACHINES
+              ? network.add(prefix + "machine-" + (count + 1))
+              : newReplica());
     }
     index = new IndexServers(network, replicas, fault);
-    var scheme = random.nextBoolean() ? Scheme.rs(2, 2) : Scheme.rs(1, 2);
-    kind = StripeKind.of(scheme);
     cluster = new UUID(1, random.nextLong());
-    var locations = new ArrayList<DiskLocation>();
-    int firstCount = scheme.n() + random.nextInt(Math.max(1, maxNodes + 1 - scheme.n()));
-    for (int number = 0; number < firstCount; number++) {
-      locations.add(addNode().disk().location());
+    if (shape == Shape.EQUAL_MACHINES) {
+      for (var host : replicas) {
+        gateways.add(new GatewayHost(host, random));
+        for (int disk = 1; disk <= DISKS_OF_EQUAL_MACHINE; disk++) {
+          var _ = addDisk(host, "az-" + gateways.size());
+        }
+      }
+    } else {
+      for (int left = MIN_NODES + random.nextInt(Math.max(1, maxNodes + 1 - MIN_NODES));
+          left > 0;
+          left--) {
+        var _ = addNode();
+      }
+      for (int number = 1 + random.nextInt(2); number > 0; number--) {
+        gateways.add(new GatewayHost(network.add(prefix + "gateway-" + number), random));
+      }
     }
-    var placed =
-        Placement.place(
-            locations,
-            scheme,
-            Placement.defaultGroupCount(firstCount, scheme),
-            0,
-            1,
-            Placement.Demand.NOTHING);
-    firstMap = new ClusterMap(cluster, 1, locations, ((Placement.Result.Placed) placed).groups());
-    for (int number = 1; number <= 1 + random.nextInt(2); number++) {
-      gateways.add(new GatewayHost(network.add(prefix + "gateway-" + number), random));
+    var disks = nodes.stream().map(node -> node.disk().location()).toList();
+    try {
+      config =
+          SimulatedGateway.config(
+              receiver,
+              Optional.of(Scheme.rs(1 + random.nextInt(2), 2))
+                  .filter(_ -> shape == Shape.NARROW_CODE));
+      firstMap = ClusterPlan.ofMembers(new ClusterMap(cluster, 0, disks, List.of()), config);
+    } catch (ConfigException refused) {
+      throw new IllegalStateException(refused);
     }
+  }
+
+  List<Scheme> firstCodes() {
+    return firstMap.groups().stream().map(PlacementGroup::scheme).distinct().toList();
+  }
+
+  boolean hasGateway(Network.Host host) {
+    return gateways.stream().anyMatch(gateway -> gateway.host == host);
   }
 
   /** Adds the host of an index replica, which is off. */
@@ -140,13 +177,18 @@ final class Site {
 
   NetworkDisks.Node addNode(String az) throws IOException {
     var name = prefix + "node-" + ++nodeCount;
+    return addDisk(network.add(name), az);
+  }
+
+  private NetworkDisks.Node addDisk(Network.Host host, String az) throws IOException {
     var location =
-        new DiskLocation(new DiskId(new UUID(2, random.nextLong())), name, name, az, 1 << 30)
+        new DiskLocation(
+                new DiskId(new UUID(2, random.nextLong())), host.name, host.name, az, 1 << 30)
             .withIncarnation(new UUID(3, random.nextLong()));
     var device = new NetworkDisks.Device(random);
     var node =
         new NetworkDisks.Node(
-            network.add(name), device, new SimulatedNodeDisk(cluster, location, device, random));
+            host, device, new SimulatedNodeDisk(cluster, location, device, random));
     nodes.add(node);
     return node;
   }
@@ -163,8 +205,7 @@ final class Site {
 
   /** Starts the index replicas and the storage nodes. */
   void startNodes() {
-    index.hosts().forEach(index::start);
-    nodes.forEach(this::startNode);
+    hosts().forEach(this::startWithoutGateway);
   }
 
   /** Creates the cluster and starts its gateways. Its index must be online. */
@@ -173,8 +214,7 @@ final class Site {
     gateways.forEach(this::startGateway);
   }
 
-  void startNode(NetworkDisks.Node node) {
-    node.host().boot();
+  private void startDisk(NetworkDisks.Node node) {
     node.host()
         .run(
             "start",
@@ -190,47 +230,40 @@ final class Site {
   }
 
   private void startGateway(GatewayHost gateway) {
-    gateway.host.boot();
+
     gateway.host.run(
         "start",
         () -> {
           var disks = new NetworkDisks(network, gateway.host, nodes);
-          try {
-            gateway.gateway =
-                Optional.of(
-                    new SimulatedGateway(
-                        gateway.host.address,
-                        receiver,
-                        clock -> index.client(gateway.host, clock),
-                        index.clocks(gateway.host),
-                        disks,
-                        disks.tasks(
-                            task ->
-                                servedTasks.merge(
-                                    task.getClass().getSimpleName(), 1, Integer::sum)),
-                        gateway.journal,
-                        kind,
-                        ROOT_KEY,
-                        TIMES));
-          } catch (IOException indexIsOffline) {
-            // Systemd starts the process again.
-            var process = gateway.host.process();
-            network
-                .scheduler()
-                .after(
-                    RESTART_DELAY,
-                    () -> {
-                      if (gateway.host.process() == process) {
-                        stop(gateway.host, false);
-                        start(gateway.host);
-                      }
-                    });
+          while (gateway.gateway.isEmpty()) {
+            try {
+              gateway.gateway =
+                  Optional.of(
+                      new SimulatedGateway(
+                          config,
+                          new SimulatedGateway.Surroundings(
+                              clock -> index.client(gateway.host, clock),
+                              index.clocks(gateway.host),
+                              disks,
+                              disks.tasks(
+                                  task ->
+                                      servedTasks.merge(
+                                          task.getClass().getSimpleName(), 1, Integer::sum)),
+                              gateway.journal,
+                              removed)));
+            } catch (IOException indexIsOffline) {
+              // A member waits for the index, whose majority may need its replica.
+              Thread.sleep(RESTART_DELAY);
+            }
           }
         });
   }
 
+  /** Returns a gateway that runs, or any gateway if none does. */
   GatewayHost anyGateway() {
-    return gateways.get(random.nextInt(gateways.size()));
+    var running = gateways.stream().filter(one -> one.gateway.isPresent()).toList();
+    var choice = running.isEmpty() ? gateways : running;
+    return choice.get(random.nextInt(choice.size()));
   }
 
   /** Runs a command of an operator on a gateway. */
@@ -247,7 +280,7 @@ final class Site {
     var all = new ArrayList<>(index.hosts());
     nodes.forEach(node -> all.add(node.host()));
     gateways.forEach(gateway -> all.add(gateway.host));
-    return all;
+    return all.stream().distinct().toList();
   }
 
   /** Kills the process of a host; with its power, everything unsynced may be lost. */
@@ -272,11 +305,15 @@ final class Site {
   }
 
   void start(Network.Host host) {
-    if (host.isUp()) {
-      return;
+    if (!host.isUp() && hosts().contains(host)) {
+      startWithoutGateway(host);
+      gateways.stream().filter(gateway -> gateway.host == host).forEach(this::startGateway);
     }
-    nodes.stream().filter(node -> node.host() == host).forEach(this::startNode);
-    gateways.stream().filter(gateway -> gateway.host == host).forEach(this::startGateway);
+  }
+
+  private void startWithoutGateway(Network.Host host) {
+    host.boot();
+    nodes.stream().filter(node -> node.host() == host).forEach(this::startDisk);
     if (index.hosts().contains(host)) {
       index.start(host);
     }
@@ -284,7 +321,7 @@ final class Site {
 
   @Override
   public String toString() {
-    return "%d nodes, %d gateways, %s, %s, tasks %s"
-        .formatted(nodes.size(), gateways.size(), kind, index, servedTasks);
+    return "%s, %d disks, %d gateways, %s, %s, tasks %s"
+        .formatted(shape, nodes.size(), gateways.size(), firstCodes(), index, servedTasks);
   }
 }

@@ -20,8 +20,9 @@ import ninebark.deploy.process.SimulatedGateway;
 import ninebark.gateway.access.identities.Session;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
+import ninebark.metadata.Index;
 import ninebark.metadata.Query;
-import ninebark.metadata.StoreTime;
+import ninebark.metadata.fixture.MemoryRows;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Extent;
@@ -65,12 +66,16 @@ final class World {
   /** Time between two attempts of an operator. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
+  private static final String PACKED_BYTES_METRIC = "ninebark.stripes.packed.bytes";
+  private static final Duration WRONG_DATE = Duration.ofMinutes(3);
   private static final Duration START = Duration.ofMinutes(5);
 
   private static final int MAX_ATTEMPTS = 100_000;
   private static final int MAX_PARTITIONS = 8;
 
-  /** One in so many clusters begins at the first feature level, and is upgraded amid the faults. */
+  /**
+   * One in so many clusters begins at the previous feature level, and is upgraded amid the faults.
+   */
   private static final int UPGRADED_PART = 4;
 
   final Scheduler scheduler;
@@ -105,7 +110,7 @@ final class World {
   private Optional<String> lastProblem = Optional.empty();
   private final Faults faults;
   private final boolean isUpgraded;
-  private final int featureLevel = Integer.getInteger("ninebark.level", StoreTime.LEVEL);
+  private boolean hasStoreTime;
 
   /**
    * @param fault a broken promise of the log
@@ -114,7 +119,7 @@ final class World {
   World(long seed, ReplicatedLog.Fault fault, Set<Faults.Kind> without) throws IOException {
     // The first numbers of neighbouring seeds would be similar.
     random = new Random(new SplittableRandom(seed).nextLong());
-    isUpgraded = featureLevel > 1 && Math.floorMod(seed, UPGRADED_PART) == UPGRADED_PART - 1;
+    isUpgraded = Math.floorMod(seed, UPGRADED_PART) == UPGRADED_PART - 1;
     calmness = 1 << random.nextInt(MAX_CALMNESS_BITS);
     scheduler = new Scheduler(random, calmness <= MAX_BUSY_CALMNESS);
     network = new Network(scheduler);
@@ -122,13 +127,14 @@ final class World {
     clientHost = network.add("client");
     receiverHost = network.add("receiver");
     receiver = new EventReceiver(scheduler);
+    var shape = Site.Shape.values()[Math.floorMod(seed, Site.Shape.values().length)];
     var notified = new InetSocketAddress(receiverHost.address, EventReceiver.PORT);
-    first = new Site("", Site.MAX_NODES, network, notified, fault);
+    first = new Site("", shape, Site.MAX_NODES, network, notified, fault);
     sites.add(first);
     isReplicated = random.nextBoolean();
     isCopiedBack = isReplicated && random.nextBoolean();
     if (isReplicated && random.nextBoolean()) {
-      sites.add(new Site("second-", 0, network, notified, ReplicatedLog.Fault.NONE));
+      sites.add(new Site("second-", shape, 0, network, notified, ReplicatedLog.Fault.NONE));
     }
     faults = new Faults(this, without);
   }
@@ -156,9 +162,7 @@ final class World {
         START,
         () -> {
           for (var site : sites) {
-            if (featureLevel > 1 && !isUpgraded) {
-              raiseFeatureLevel(site);
-            }
+            raiseFeatureLevel(site, MemoryRows.NEWEST_LEVEL - (isUpgraded ? 1 : 0));
             site.startGateways(clientHost);
           }
           clients().createBuckets();
@@ -169,6 +173,7 @@ final class World {
           var _ =
               index.submit(new Command.SetQuota(limited.orElseThrow().id(), LimitedBucket.QUOTA));
           clients().createSources();
+          usePacksAndCache();
           if (beginsWithSplit()) {
             clients().deleteOnlyCopyAfter(this::splitBeforeSources);
           }
@@ -187,16 +192,12 @@ final class World {
       target = Optional.of(new ReplicaBucket(clients(), faults::isOver));
       clientHost.run("status", this::checkStatus);
     }
-    if (isUpgraded) {
-      clientHost.run(
-          "upgrade",
-          () -> {
-            Thread.sleep(busyTime.multipliedBy(calmness).dividedBy(2));
-            for (var site : sites) {
-              raiseFeatureLevel(site);
-            }
-          });
-    }
+    clientHost.run(
+        "upgrade",
+        () -> {
+          Thread.sleep(isUpgraded ? busyTime.multipliedBy(calmness).dividedBy(2) : Duration.ZERO);
+          finishUpgrade();
+        });
     faults.begin();
     run(busyTime.multipliedBy(calmness));
   }
@@ -220,8 +221,91 @@ final class World {
     Thread.sleep(TRIM);
   }
 
-  /** Lets a cluster use all features. Without that, its gateways would do all the work. */
-  private void raiseFeatureLevel(Site site) throws InterruptedException {
+  /** Proves that uploads reach packs and reads the cache, so that the faults meet both. */
+  private void usePacksAndCache() throws InterruptedException {
+    double before = total(PACKED_BYTES_METRIC);
+    clients().createLarge();
+    if (total(PACKED_BYTES_METRIC) - before < Clients.PACKED_BYTES) {
+      throw new IllegalStateException("a large upload has not filled packs");
+    }
+    try {
+      clients().readOften();
+    } catch (IOException unavailable) {
+      throw new Violation("a read failed before any fault: " + unavailable);
+    }
+    if (total("ninebark.stripes.cache.hit.bytes") == 0) {
+      throw new IllegalStateException("no read was served by the cache");
+    }
+  }
+
+  private double total(String counter) {
+    return first.gateways.stream()
+        .flatMap(host -> host.running().stream())
+        .mapToDouble(gateway -> gateway.counter(counter))
+        .sum();
+  }
+
+  private void finishUpgrade() throws InterruptedException {
+    for (var site : sites) {
+      raiseFeatureLevel(site, MemoryRows.NEWEST_LEVEL);
+      var index = site.index.client(clientHost);
+      while (!hasStoreTime(index)) {
+        Thread.sleep(Duration.ofSeconds(1));
+      }
+    }
+    hasStoreTime = true;
+  }
+
+  private static boolean hasStoreTime(Index index) {
+    try {
+      return index.query(new Query.ReadStoreTime()).isPresent();
+    } catch (IOException unavailable) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns true once the upgrade is finished. Until then, nothing protects against a wrong date.
+   */
+  boolean hasStoreTime() {
+    return hasStoreTime;
+  }
+
+  /**
+   * Sets all clocks years ahead, for long enough that lifecycle rules run. Random faults do that
+   * too rarely.
+   */
+  void jumpWithAllClocks() {
+    clients().stop();
+    faults.heal();
+    // Earlier faults would set the clocks right again.
+    run(WRONG_DATE);
+    awaitOrder();
+    await(
+        "a young object outlives a wrong date",
+        RECOVERY,
+        () ->
+            clients()
+                .keepYoungObjectDuring(
+                    () -> {
+                      for (var error : List.of(Duration.ofDays(3_650), Duration.ZERO)) {
+                        first.hosts().forEach(host -> host.process().setClockError(error));
+                        Thread.sleep(WRONG_DATE);
+                      }
+                    }));
+  }
+
+  /** Restarts the gateways, because their caches could hide that shards are lost. */
+  private void emptyCaches() {
+    for (var gateway : first.gateways) {
+      first.stop(gateway.host, false);
+      first.start(gateway.host);
+    }
+    clients().reconnect();
+    awaitOrder();
+  }
+
+  private void raiseFeatureLevel(Site site, int featureLevel) throws InterruptedException {
     var index = site.index.client(clientHost);
     while (true) {
       try {
@@ -372,10 +456,11 @@ final class World {
     }
     if (ages || beginsWithSplit() || packs) {
       run(GARBAGE_COLLECTION);
-      await("garbage collection has left all objects readable", RECOVERY, this::checkReadable);
     }
+    emptyCaches();
+    await("all objects are still on the disks", RECOVERY, this::checkReadable);
     sites.forEach(site -> site.index.logs().forEach(this::checkReplicas));
-    if (featureLevel > 1 && first.servedTasks.isEmpty()) {
+    if (first.servedTasks.isEmpty()) {
       throw new IllegalStateException("no storage node has run a task, so none was tested");
     }
   }
@@ -426,7 +511,7 @@ final class World {
             .collect(Collectors.toSet());
     var second =
         nodes.stream()
-            .filter(node -> node != lost && handoffDisks.contains(node.disk().id()))
+            .filter(node -> node.host() != lost.host() && handoffDisks.contains(node.disk().id()))
             .findFirst()
             .filter(_ -> !isDamaged)
             .orElse(nodes.getFirst());
@@ -495,7 +580,7 @@ final class World {
 
     clients().stop();
     await("clients get their responses", RECOVERY, this::awaitIdleClients);
-    awaitOrder();
+    emptyCaches();
     first.nodes.stream()
         .filter(node -> node.disk().location().az().equals("az-2"))
         .forEach(node -> first.stop(node.host(), true));
@@ -505,7 +590,7 @@ final class World {
 
   private void addNode(String az) throws IOException, InterruptedException {
     var node = first.addNode(az);
-    first.startNode(node);
+    first.start(node.host());
     Thread.sleep(Duration.ofSeconds(5));
     if (!first.onGateway(clientHost, gateway -> gateway.addDisk(node.disk().location()))) {
       throw new Violation(node.host() + " cannot join");
@@ -561,7 +646,8 @@ final class World {
     var extent = extents.getFirst();
     var map = gateway.map();
     var drained = map.refresh().group(extent.group()).orElseThrow().disks().getLast();
-    if (runDiskCommand(first, "drain", first.node(drained)).isPresent()) {
+    if (first.hasGateway(first.node(drained).host())
+        || runDiskCommand(first, "drain", first.node(drained)).isPresent()) {
       return;
     }
     var target = Optional.<DiskId>empty();
@@ -576,7 +662,7 @@ final class World {
     var away = first.node(target.get()).host();
     first.stop(away, false);
     Thread.sleep(OUTAGE);
-    var group = map.refresh().group(extent.group()).orElseThrow();
+    var group = first.anyGateway().gateway().map().refresh().group(extent.group()).orElseThrow();
     if (!group.uses(drained) && group.disks().contains(target.get())) {
       throw new Violation(drained + " was released before " + target.get() + " had its shards");
     }
@@ -773,7 +859,7 @@ final class World {
         () -> {
           if (site.hasRoom()) {
             var node = site.addNode();
-            site.startNode(node);
+            site.start(node.host());
             Thread.sleep(PATIENCE);
             var _ = site.onGateway(clientHost, gateway -> gateway.addDisk(node.disk().location()));
           }
@@ -784,16 +870,19 @@ final class World {
   void drain(Site site, NetworkDisks.Node node) {
     operate(
         () -> {
-          if (runDiskCommand(site, "drain", node).isPresent()) {
+          // Clients keep using the gateways with which the cluster began.
+          if (site.hasGateway(node.host()) || runDiskCommand(site, "drain", node).isPresent()) {
             return;
           }
           boolean isCancelled = random.nextInt(4) == 0;
           while (!faults.isOver()) {
             Thread.sleep(PATIENCE);
             try {
-              var command = isCancelled ? "cancel" : "remove";
-              if (runDiskCommand(site, command, node).isEmpty()) {
+              if (isCancelled
+                  ? runDiskCommand(site, "cancel", node).isEmpty()
+                  : site.onGateway(clientHost, gateway -> gateway.isDrained(node.disk().id()))) {
                 if (!isCancelled) {
+                  site.removed.add(node.host().name);
                   site.stop(node.host(), true);
                   site.nodes.remove(node);
                   node.disk().discard();
@@ -823,10 +912,13 @@ final class World {
           var left = site.index.hosts().get(random.nextInt(site.index.hosts().size()));
           var joined = site.newReplica();
           site.index.join(joined);
+          site.start(joined);
           while (!site.index.leave(left, joined)) {
             Thread.sleep(PATIENCE);
           }
           site.stop(left, true);
+          // A machine with other roles returns without its replica.
+          site.start(left);
         });
   }
 

@@ -3,9 +3,9 @@ package ninebark.gateway.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicInteger;
-import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.protocol.request.S3Operation;
+import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

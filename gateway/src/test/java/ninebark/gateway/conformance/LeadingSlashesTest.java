@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Optional;
-import ninebark.gateway.Changed;
 import ninebark.gateway.TestStore;
 import ninebark.gateway.s3.backend.MinioCompatibility;
+import ninebark.storagenode.fixture.Changed;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
