@@ -115,7 +115,7 @@ public final class SimulatedGateway {
 
   private static final int PAGE_SIZE = 1000;
 
-  /** Small stripes, so that objects have several, and those above 64 KiB fill packs. */
+  /** Small stripes, so that objects fill packs. Smaller buffers cannot hold five parity shards. */
   private static final StripeConfig STRIPES =
       new StripeConfig(
           2 << 20,
@@ -123,7 +123,7 @@ public final class SimulatedGateway {
           1 << 20,
           new CacheConfig(1 << 20, Optional.empty(), 1 << 20),
           new StripeConfig.Internal(
-              64 << 10,
+              128 << 10,
               32 << 10,
               16 << 10,
               Duration.ofSeconds(10),

@@ -713,7 +713,7 @@ final class Clients {
 
   private static int length(Random random) {
     return switch (random.nextInt(20)) {
-      case 0 -> 40_000 + random.nextInt(random.nextInt(40) == 0 ? LARGE_BYTES : 60_000);
+      case 0 -> 40_000 + random.nextInt(random.nextInt(40) == 0 ? LARGE_BYTES : 160_000);
       case 1, 2, 3, 4 -> 17_000 + random.nextInt(10_000);
       default -> 8 + random.nextInt(2000);
     };
