@@ -135,7 +135,7 @@ public final class SimulatedGateway {
               Duration.ofMinutes(1)));
 
   /**
-   * What the simulation provides in place of folders, Ratis and the protocols between members.
+   * The simulated replacements for folders, Ratis and the protocols between members.
    *
    * @param index connects to the index with the clock of the process
    * @param journal the folder of the scrubber's journal

@@ -285,6 +285,8 @@ final class Clients {
     young.put(new Session(), newBody());
     event.run();
     young.check(new Session());
+    // Random clients may have stored nothing that shows whether the rule still works.
+    expiring.put(new Session(), newBody());
   }
 
   /**

@@ -39,6 +39,11 @@ final class ReplicatedLog {
   /** One of so many entries is lost by {@link Fault#EARLY_ACKNOWLEDGEMENT}. */
   private static final int LOST_PART = 500;
 
+  private static final int FREQUENTLY_LOST_PART = 5;
+
+  /** Frequent losses spare the creation of buckets, so that the checks of data must find them. */
+  private static final Duration SET_UP = Duration.ofSeconds(15);
+
   private static final Duration ELECTION = Duration.ofMillis(1200);
 
   /** A broken promise, to test whether the simulation finds it. */
@@ -48,6 +53,8 @@ final class ReplicatedLog {
     STALE_READS,
     /** A few entries are acknowledged although the log lacks them. */
     EARLY_ACKNOWLEDGEMENT,
+    /** So many acknowledged entries are lost that any history soon shows it. */
+    FREQUENT_EARLY_ACKNOWLEDGEMENT,
     /** A replica lacks the first entry after a snapshot of another replica. */
     INCOMPLETE_SNAPSHOT
   }
@@ -353,7 +360,7 @@ final class ReplicatedLog {
         self,
         200 + scheduler.random().nextInt(2000),
         () -> {
-          if (fault == Fault.EARLY_ACKNOWLEDGEMENT && scheduler.random().nextInt(LOST_PART) == 0) {
+          if (losesEntry()) {
             response.complete(OutcomeFormat.encode(outcome(evaluate(entry, self.rows))));
           } else if (self != leader || !hasMajority(self)) {
             // The entry may survive in the logs of the others.
@@ -366,6 +373,16 @@ final class ReplicatedLog {
             self.await(commit(entry), response, OutcomeFormat::encode);
           }
         });
+  }
+
+  private boolean losesEntry() {
+    return switch (fault) {
+      case EARLY_ACKNOWLEDGEMENT -> scheduler.random().nextInt(LOST_PART) == 0;
+      case FREQUENT_EARLY_ACKNOWLEDGEMENT ->
+          scheduler.elapsed().compareTo(SET_UP) > 0
+              && scheduler.random().nextInt(FREQUENTLY_LOST_PART) == 0;
+      case NONE, STALE_READS, INCOMPLETE_SNAPSHOT -> false;
+    };
   }
 
   private long commit(byte[] entry) {

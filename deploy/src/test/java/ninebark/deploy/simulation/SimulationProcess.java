@@ -75,12 +75,15 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
     command.addAll(options);
     command.add(mainClass.getName());
     command.addAll(arguments);
+    var builder = new ProcessBuilder(command).redirectErrorStream(true);
+    // Each simulated client of a second site would parse the certificates of this machine.
+    builder.environment().remove("AWS_CA_BUNDLE");
     var processes = new ArrayList<Process>();
     var readers = new ArrayList<Thread>();
     var text = new StringBuffer();
     try {
       for (int number = 0; number < processCount; number++) {
-        var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        var process = builder.start();
         processes.add(process);
         readers.add(Thread.ofVirtual().start(() -> print(process, text)));
       }
