@@ -199,12 +199,16 @@ final class TierFolder implements AutoCloseable {
   private boolean compare() throws IOException {
     if (isConfirmed()) {
       var newest = newestTime(archive());
+      // Below feature level 3, a needless write could overwrite a simultaneous command.
+      boolean isKnown =
+          Optional.of(newest).equals(TierStatus.progress(tiers, tier).head())
+              || Optional.of(newest).equals(tier.confirmed());
       return setup.mayWrite()
           && tiers.updateIfUnchanged(
               tier,
               stored -> {
                 var now = stored.require(tier.name());
-                if (!now.isPaused()) {
+                if (!now.isPaused() && !isKnown) {
                   stored.save(now.confirm(newest));
                 }
               })
