@@ -117,6 +117,10 @@ final class ReplicaResync {
           ChecksummedText.read(newcomer(folder.path()), VERSION, NEWCOMER).group(2));
     } catch (NoSuchFileException _) {
       return -1;
+    } catch (DamagedIndexException _) {
+      // A group of two could not repair this file, and the other one has the same index.
+      return Long.parseLong(
+          ChecksummedText.read(folder.path().resolve("joined"), VERSION, JOINED).group(1));
     }
   }
 

@@ -62,6 +62,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   private volatile RaftIndex replica;
   private volatile State state;
+
+  /** A leader of release 0.2.0 stops a removed replica again after each of its restarts. */
+  private Deadline nextRestart = Deadline.after(Duration.ZERO);
+
   private volatile boolean isClosed;
 
   /** The states of the replica. Only {@link #run} leaves a state other than the first. */
@@ -317,8 +321,10 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   private Duration run() throws IOException {
     opening.options.drives().save();
-    if (state == State.HEALTHY && replica.hasStopped()) {
+    if (state == State.HEALTHY && replica.hasStopped() && !nextRestart.left().isPositive()) {
       // The others may still need its vote.
+      nextRestart = Deadline.after(RETRY_INTERVAL);
+
       reopen(false);
     }
     if (state == State.HEALTHY && replica.hasEntriesThatGroupLost()) {

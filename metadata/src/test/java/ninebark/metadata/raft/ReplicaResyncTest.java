@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
+import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,18 @@ class ReplicaResyncTest {
   }
 
   /** The sample of release 0.2.0 lacks this file, because none of its replicas has joined later. */
+  @Test
+  void a_new_member_knows_where_it_joined_although_the_file_newcomer_is_damaged()
+      throws IOException {
+    try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
+      ChecksummedText.write(path.resolve("joined"), "ninebark-joined 1\nindex 100\n");
+      Files.writeString(
+          path.resolve("newcomer"), "ninebark-newcomer 1\nterm 5\nindex 101\ncrc32c 54a062b5\n");
+
+      assertThat(ReplicaResync.joinIndex(folder)).isEqualTo(100);
+    }
+  }
+
   @Test
   void the_file_newcomer_of_release_020_stays_readable() throws IOException {
     try (var folder = IndexFolder.open(path, "r4", UUID.randomUUID())) {
