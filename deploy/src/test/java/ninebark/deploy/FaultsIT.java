@@ -33,9 +33,9 @@ class FaultsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CALM = Duration.ofSeconds(30);
 
-  /** The gate has a few faults, and the soak test all. {@link ClusterIT} kills separate roles. */
+  /** The gate has one fault for each, and the soak test all. {@link ClusterIT} kills processes. */
   enum Layout {
-    EQUAL_MACHINES("--machines=3", "pause-leader|partition-leader"),
+    EQUAL_MACHINES("--machines=3", "pause-leader"),
     SEPARATE_ROLES(
         Soak.choose("--nodes=4 --disks=4", "--nodes=8") + " --replicas=3 --gateways=2",
         "partition-leader");
