@@ -114,7 +114,7 @@ groups:
         annotations:
           summary: "A TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            Certificates are renewed weeks before, so a renewal has failed. After the expiry, clients refuse to connect.
+            After the expiry, clients refuse to connect.
             Write new files to the same place; no restart is needed. 'ninebark cert --help' shows how to issue one.
 
       - alert: NinebarkIndexReplicaOffline

@@ -43,6 +43,10 @@ class AdminHttpsTest {
     try (var store = TestStore.start(folder.resolve("data"), tls)) {
       // The certificate expires soon, which needs attention.
       assertThat(Main.run("status", "--admin", store.admin())).isEqualTo(3);
+      assertThat(
+              AdminPages.sum(
+                  store.parts().metrics(), "ninebark_tls_certificate_expiry_timestamp_seconds"))
+          .isEqualTo((double) now.plus(Duration.ofDays(10)).getEpochSecond());
 
       var endpoint = URI.create("https://localhost:" + store.admin().split(":", 2)[1]);
       assertThat(status(endpoint, Optional.of(authority.certificateFile()), ROOT))

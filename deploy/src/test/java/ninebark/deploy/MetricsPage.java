@@ -30,10 +30,16 @@ final class MetricsPage {
   /** Metrics that a new cluster does not export, with the reason. */
   private static final Map<String, String> EXPORTED_LATER =
       Map.of(
-          "ninebark_quota_used_ratio", "there is no quota",
-          "ninebark_lifecycle_actions_total", "no rule has acted",
-          "ninebark_lifecycle_bytes_total", "no rule has acted",
-          "ninebark_lifecycle_refused_total", "no rule has acted");
+          "ninebark_quota_used_ratio",
+          "there is no quota",
+          "ninebark_tls_certificate_expiry_timestamp_seconds",
+          "it does not serve HTTPS",
+          "ninebark_lifecycle_actions_total",
+          "no rule has acted",
+          "ninebark_lifecycle_bytes_total",
+          "no rule has acted",
+          "ninebark_lifecycle_refused_total",
+          "no rule has acted");
 
   private MetricsPage() {}
 

@@ -21,10 +21,16 @@ final class ShippedMonitoring {
   /** Metrics without a value in a new cluster, with the reason. Queries for them may be empty. */
   private static final Map<String, String> EMPTY_AT_FIRST =
       Map.of(
-          "ninebark_quota_used_ratio", "there is no quota",
-          "ninebark_index_snapshots_newest", "the first snapshot is stored after some seconds",
-          "ninebark_check_lost_stripes", "the first consistency check begins after two minutes",
-          "ninebark_check_finish", "the first consistency check begins after two minutes");
+          "ninebark_quota_used_ratio",
+          "there is no quota",
+          "ninebark_tls_certificate_expiry",
+          "it does not serve HTTPS",
+          "ninebark_index_snapshots_newest",
+          "the first snapshot is stored after some seconds",
+          "ninebark_check_lost_stripes",
+          "the first consistency check begins after two minutes",
+          "ninebark_check_finish",
+          "the first consistency check begins after two minutes");
 
   private static final Pattern METRIC = Pattern.compile("\\b(?:up|ninebark_\\w+)\\b(?!\\.)");
   private static final JsonMapper JSON = JsonMapper.builder().build();

@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.process.Store;
+import ninebark.deploy.process.StoreParts;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -215,6 +216,10 @@ public final class TestStore implements AutoCloseable {
 
   AdminPages pages() {
     return AdminPages.at(admin());
+  }
+
+  StoreParts parts() {
+    return new StoreParts(store);
   }
 
   @Override

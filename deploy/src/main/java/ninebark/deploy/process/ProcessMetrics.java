@@ -32,7 +32,7 @@ final class ProcessMetrics {
    */
   static void addCertificate(MeterRegistry meters, String use, Supplier<Instant> expiry) {
     Gauge.builder("ninebark.tls.certificate.expiry.timestamp", () -> expiry.get().getEpochSecond())
-        .description("When the first TLS certificate for clients  expires")
+        .description("When the first TLS certificate for clients expires")
         .baseUnit("seconds")
         .tag("use", use)
         .register(meters);
