@@ -112,7 +112,8 @@ class MembersTest {
     var division = PrivateFields.get(PrivateFields.get(index, "replica"), "division");
     var log = ((RaftServer.Division) division).getRaftLog();
     var all = new LinkedHashSet<String>();
-    for (long entry = log.getStartIndex(); entry < log.getNextIndex(); entry++) {
+    // The start index of an empty log is -1.
+    for (long entry = Math.max(0, log.getStartIndex()); entry < log.getNextIndex(); entry++) {
       if (log.get(entry).hasConfigurationEntry()) {
         var ids =
             log.get(entry).getConfigurationEntry().getPeersList().stream()
@@ -398,7 +399,13 @@ class MembersTest {
     CodeInjectionForTesting.put(
         ENTRIES_APPENDED,
         (replica, _, _) -> {
-          if (peers.getLast().getId().equals(replica)) {
+          // A replica serves one request at a time, so a held heartbeat would keep the entries out.
+          boolean isHeartbeat =
+              StackWalker.getInstance()
+                  .walk(
+                      frames ->
+                          frames.anyMatch(frame -> frame.getMethodName().equals("heartbeat")));
+          if (peers.getLast().getId().equals(replica) && !isHeartbeat) {
             givenUp.join();
           }
           return true;
