@@ -2,6 +2,7 @@ package ninebark.deploy.process;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -15,6 +16,7 @@ import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.task.DiskTasks;
+import ninebark.storagenode.task.TaskRunner;
 
 /** The index and the disks below a gateway: those of a single server, or those of a cluster. */
 sealed interface Backend permits ServerBackend, MemberBackend {
@@ -33,7 +35,8 @@ sealed interface Backend permits ServerBackend, MemberBackend {
    *
    * @param settings returns the configuration as the present disks can fulfil it
    * @param own the disks in this process
-   * @param tasks runs background work on shards where their disks are
+   * @param tasks runs background work on shards where their disks are, given the runner in this
+   *     process
    */
   record Shards(
       CurrentClusterMap map,
@@ -41,6 +44,6 @@ sealed interface Backend permits ServerBackend, MemberBackend {
       Supplier<NinebarkConfig> settings,
       Disks disks,
       Optional<LocalDisks> own,
-      DiskTasks tasks,
+      Function<TaskRunner, DiskTasks> tasks,
       JoiningDisks joining) {}
 }

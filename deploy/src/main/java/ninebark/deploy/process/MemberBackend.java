@@ -34,7 +34,6 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
-import ninebark.storagenode.task.TaskRunner;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
 import org.slf4j.Logger;
@@ -189,15 +188,14 @@ final class MemberBackend implements Backend {
     follow(map.get());
     var classes = new MemberClasses(map, inputs.config());
     var disks = inputs.resources().add(nodes.disks(map));
-    var tasks =
-        new ClusterTasks(index, nodes.tasks(map), new TaskRunner(disks::disk), inputs.meters());
+
     return new Shards(
         map,
         new StorageClasses(classes, tiers),
         classes::attainable,
         disks,
         ownDisks,
-        tasks,
+        here -> new ClusterTasks(index, nodes.tasks(map), here, inputs.meters()),
         JoiningDisks.OF_MEMBER);
   }
 }

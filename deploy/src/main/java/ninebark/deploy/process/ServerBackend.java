@@ -27,7 +27,6 @@ import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
-import ninebark.storagenode.task.TaskRunner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -123,7 +122,7 @@ final class ServerBackend implements Backend {
         () -> config,
         local,
         Optional.of(local),
-        new TaskRunner(local::disk),
+        here -> here,
         NewDisks.ofServer(local, folder, config));
   }
 

@@ -50,6 +50,7 @@ import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.stripe.StripeClock;
 import ninebark.storagenode.task.DiskTasks;
+import ninebark.storagenode.task.TaskRunner;
 import ninebark.storagenode.wire.StorageNodes;
 
 /** The first part of a {@link Store}: data folder, keys, index and disks. */
@@ -130,7 +131,7 @@ final class StoreData {
     map = shards.map();
     classes = shards.classes();
     disks = shards.disks();
-    tasks = shards.tasks();
+    tasks = shards.tasks().apply(new TaskRunner(disks::disk));
     joiningDisks = shards.joining();
     creationTimes = new StripeClock(clock);
     creationTimes.setGcWatermark(index.query(new Query.ReadGcWatermark()));
