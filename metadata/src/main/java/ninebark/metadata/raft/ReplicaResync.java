@@ -118,7 +118,7 @@ final class ReplicaResync {
     } catch (NoSuchFileException _) {
       return -1;
     } catch (DamagedIndexException _) {
-      // A group of two could not repair this file, and the other one has the same index.
+      // A group of two could not repair this file, and "joined" has the same index.
       return Long.parseLong(
           ChecksummedText.read(folder.path().resolve("joined"), VERSION, JOINED).group(1));
     }
