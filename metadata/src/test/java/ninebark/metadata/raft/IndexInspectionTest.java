@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -41,8 +42,10 @@ class IndexInspectionTest {
     MEMORY.close();
   }
 
+  /** After an upgrade, RocksDB does not rewrite all tables, which these tests wait for. */
   private RaftIndex open() throws IOException {
-    return StandaloneIndex.open(folder, IndexLimits.DEFAULT, MEMORY);
+    return StandaloneIndex.openWithoutUpgrade(
+        folder, IndexLimits.DEFAULT, MEMORY, new SimpleMeterRegistry());
   }
 
   /**
