@@ -550,6 +550,7 @@ class HistoryTest {
       this.disk = disk;
       var raise = entry(List.of(new Command.RaiseFeatureLevel(MemoryRows.NEWEST_LEVEL)));
       memory.write(evaluated(raise, memory).changes());
+      model.tick(generator.now);
       if (disk.isPresent()) {
         var _ = disk.get().apply(raise);
       }
