@@ -209,6 +209,7 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
             patient,
             patient,
             patient,
+            patient,
             0,
             patient,
             patient);

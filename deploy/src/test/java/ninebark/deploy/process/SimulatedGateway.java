@@ -24,6 +24,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import ninebark.bench.report.Summary;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.membership.Machine;
@@ -129,6 +130,7 @@ public final class SimulatedGateway {
               Duration.ofSeconds(10),
               Duration.ofSeconds(10),
               Duration.ofSeconds(10),
+              Duration.ofMillis(250),
               Duration.ofMillis(20),
               5,
               Duration.ofSeconds(1),

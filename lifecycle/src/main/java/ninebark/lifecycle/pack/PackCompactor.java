@@ -18,7 +18,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.PackUse;
@@ -38,8 +37,8 @@ import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Backlog;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.WriteSafety;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -329,12 +328,8 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
           groups.stream()
               .anyMatch(
                   group ->
-                      IntStream.range(0, group.scheme().n())
-                          .allMatch(
-                              shard ->
-                                  HandoffDisks.writeTarget(
-                                          group, shard, disk -> disks.apply(disk).state().isSound())
-                                      .isPresent()));
+                      new WriteSafety(map.get(), group)
+                          .takesPack(disk -> disks.apply(disk).state().isSound()));
       if (isWritable) {
         long packBytes = stripes.packs().capacity(target);
         long freeBytes = states.values().stream().mapToLong(DiskStatus::freeBytes).sum();

@@ -50,6 +50,7 @@ import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.placement.WriteSafety;
 import ninebark.storagenode.task.TaskRunner;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -335,7 +336,7 @@ class OperatorModelTest {
           missing = holders.getLast().isEmpty() ? missing.with(shard) : missing;
         }
       }
-      if (!HandoffDisks.survivesAnyDisk(SCHEME, holders)) {
+      if (!new WriteSafety(map, group).isSafe(holders)) {
         return;
       }
       var lost = missing;

@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
@@ -79,7 +78,7 @@ public final class HandoffDisks {
    */
   public static boolean acceptStripes(
       ClusterMap map, StripeKind kind, Predicate<DiskId> usable, Predicate<DiskId> offline) {
-    if (map.groups(kind).stream().anyMatch(group -> acceptStripe(group, usable))) {
+    if (map.groups(kind).stream().anyMatch(group -> acceptStripe(map, group, usable))) {
       return true;
     }
     var peers = map.groups(StripeKind.of(kind.scheme()));
@@ -88,7 +87,7 @@ public final class HandoffDisks {
     }
     var assignment = new Assignment(map, peers, usable, offline);
     return map.groups(kind).stream()
-        .anyMatch(group -> acceptStripe(assignment.complete(group), usable));
+        .anyMatch(group -> acceptStripe(map, assignment.complete(group), usable));
   }
 
   /**
@@ -123,30 +122,9 @@ public final class HandoffDisks {
   }
 
   /** Returns true if the disks of a group that take writes can store a new stripe. */
-  public static boolean acceptStripe(PlacementGroup group, Predicate<DiskId> takesWrites) {
-    return survivesAnyDisk(
-        group.scheme(),
-        IntStream.range(0, group.disks().size())
-            .mapToObj(shard -> writeTarget(group, shard, takesWrites))
-            .toList());
-  }
-
-  /**
-   * Returns true if a stripe survives the loss of any one disk, which a write promises. A handoff
-   * disk may hold several shards of the stripe, so counting the missing ones is not enough.
-   *
-   * @param holders the disk of each shard, empty if the shard is missing
-   */
-  public static boolean survivesAnyDisk(Scheme scheme, List<Optional<DiskId>> holders) {
-    int missing = Collections.frequency(holders, Optional.empty());
-    int lostWithDisk = 1;
-    for (var holder : holders) {
-      if (holder.isPresent()) {
-        lostWithDisk = Math.max(lostWithDisk, Collections.frequency(holders, holder));
-      }
-    }
-    // Without parity, a stripe needs all its shards and survives no loss.
-    return missing + lostWithDisk <= Math.max(1, scheme.m());
+  static boolean acceptStripe(ClusterMap map, PlacementGroup group, Predicate<DiskId> takesWrites) {
+    return group.disks().stream().allMatch(takesWrites)
+        || new WriteSafety(map, group).dataShardCount(group.scheme().k(), takesWrites) > 0;
   }
 
   /** Returns true if each position has its own disk or a handoff disk. */
@@ -189,7 +167,9 @@ public final class HandoffDisks {
               .filter(location -> withData.contains(location.deviceClass()))
               .filter(
                   location ->
-                      usable.test(location.disk()) && Relocation.isAssignable(map, location.disk()))
+                      usable.test(location.disk())
+                          && !offline.test(location.disk())
+                          && Relocation.isAssignable(map, location.disk()))
               .toList();
       loads = new DiskLoads(domains, groups, candidates);
       for (var group : groups) {

@@ -22,6 +22,10 @@ final class BufferPool {
   private final long bufferBytes;
   private final FairSemaphore permits;
   private final int count;
+
+  /** The number of additional buffers that may be in use now. */
+  private volatile int reserveCount;
+
   private final ConcurrentLinkedDeque<MemorySegment> idle = new ConcurrentLinkedDeque<>();
 
   BufferPool(Arena arena, long bufferBytes, long totalBytes) {
@@ -63,13 +67,23 @@ final class BufferPool {
     permits.release(1);
   }
 
+  /**
+   * Allows a quarter more buffers, or takes that back. Requests to a stalled drive may hold all the
+   * others.
+   */
+  synchronized void setReserveOpen(boolean isOpen) {
+    int wanted = isOpen ? Math.max(2, count / 4) : 0;
+    permits.release((long) wanted - reserveCount);
+    reserveCount = wanted;
+  }
+
   boolean hasWaiters() {
     return permits.hasWaiters();
   }
 
   /** Returns the size of all buffers in use. */
   long usedBytes() {
-    return permits.acquiredCount() * bufferBytes;
+    return (permits.acquiredCount() + reserveCount) * bufferBytes;
   }
 
   private MemorySegment take() {

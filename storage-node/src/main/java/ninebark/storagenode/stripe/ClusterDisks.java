@@ -3,10 +3,11 @@ package ninebark.storagenode.stripe;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -15,9 +16,8 @@ import ninebark.storagenode.Packs;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.StripeKind;
-import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.placement.GroupChoice;
-import ninebark.storagenode.placement.HandoffDisks;
+import ninebark.storagenode.placement.WriteSafety;
 
 /**
  * The placement groups of the current cluster map and their disks, with the disks' recent health
@@ -34,11 +34,12 @@ final class ClusterDisks {
   ClusterDisks(
       StripeConfig.Internal config,
       Supplier<ClusterMap> map,
-      Function<DiskId, Optional<ShardDisk>> disks) {
+      Function<DiskId, Optional<ShardDisk>> disks,
+      Consumer<Boolean> onStall) {
     this.map = map;
     this.disks = disks;
     usage = new DiskUsage(disks);
-    health = new DiskHealth(config, this::isSpinning);
+    health = new DiskHealth(config, map, disks, onStall);
   }
 
   Optional<ShardDisk> disk(DiskId id) {
@@ -79,24 +80,33 @@ final class ClusterDisks {
     return disk(id).isPresent() && !health.isAvoided(id);
   }
 
-  /** Returns true if the disk should get new shards. */
+  /** Returns true if the disk accepts new shards, although it may be slow. */
   boolean takesWrites(DiskId id) {
-    return hasState(id, DiskState.UP) && !health.isAvoided(id);
+    return hasState(id, DiskState.UP) && !health.hasFailed(id);
   }
 
   /** Returns the same, optionally also for a full disk. */
   boolean takesWrites(DiskId id, boolean mayBeFull) {
-    return takesWrites(id) || (mayBeFull && hasState(id, DiskState.FULL) && !health.isAvoided(id));
+    return takesWrites(id) || (mayBeFull && hasState(id, DiskState.FULL) && !health.hasFailed(id));
   }
 
-  /** Returns true if each position of a group has a disk or a handoff disk that takes writes. */
-  boolean takesAllShards(PlacementGroup group) {
-    return IntStream.range(0, group.scheme().n())
-        .allMatch(shard -> HandoffDisks.writeTarget(group, shard, this::takesWrites).isPresent());
+  /** See {@link WriteSafety#takesPack}. */
+  boolean takesPack(PlacementGroup group, boolean mayBeFull) {
+    Predicate<DiskId> accepts = disk -> takesWrites(disk, mayBeFull) && !health.isSlow(disk);
+    return group.disks().stream().allMatch(accepts) || safety(group).takesPack(accepts);
   }
 
-  private boolean isSpinning(DiskId id) {
-    return disk(id).filter(disk -> disk.drive().deviceClass() == DeviceClass.HDD).isPresent();
+  /**
+   * See {@link WriteSafety#isSafe}. A stripe that has each shard on a disk of its own is as safe as
+   * its group.
+   */
+  boolean isSafe(PlacementGroup group, List<Optional<DiskId>> holders) {
+    return (group.handoffDisks().isEmpty() && !holders.contains(Optional.empty()))
+        || safety(group).isSafe(holders);
+  }
+
+  WriteSafety safety(PlacementGroup group) {
+    return new WriteSafety(map.get(), group);
   }
 
   boolean hasState(DiskId id, DiskState state) {

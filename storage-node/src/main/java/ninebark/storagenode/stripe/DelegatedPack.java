@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -108,7 +109,7 @@ final class DelegatedPack {
     return better.isEmpty() ? groups : better;
   }
 
-  private PackOrder order(PlacementGroup target, boolean freesSpace) {
+  private PackOrder order(PlacementGroup target, boolean freesSpace) throws UnwritableException {
     // The node must come to the same choice, and it does not know which disks were slow lately.
     Predicate<DiskId> takesWrites =
         disk ->
@@ -121,6 +122,10 @@ final class DelegatedPack {
                     HandoffDisks.writeTarget(target, shard, takesWrites)
                         .orElse(target.disks().get(shard)))
             .toList();
+    if (!store.disks.isSafe(target, holders.stream().map(Optional::of).toList())) {
+      throw new UnwritableException(
+          "a pack would not survive the loss of a machine, because disks are offline");
+    }
     var groups = new LinkedHashMap<GroupId, PlacementGroup>();
     groups.put(target.id(), target);
     for (var member : members) {

@@ -197,18 +197,15 @@ final class ExtentWriter implements StripeWriter {
         Optional.of(
             record -> {
               var buffer = nextLargeBuffer();
-              // A stripe cannot be split without its key, and this scheme may have more parity than
-              // its first one.
+              // A stripe cannot be split without its key, and it may come from a store with longer
+              // stripes.
               var memory =
-                  form.plainLength() <= buffer.bytes.limit() ? buffer.buffer : allocate(form);
+                  stored.length <= buffer.buffer.byteSize()
+                      ? buffer.buffer
+                      : Arena.ofAuto().allocate(stored.length);
               memory.copyFrom(MemorySegment.ofArray(stored));
               sendStored(form, memory, () -> buffer.pool.release(buffer.buffer), record);
             });
-  }
-
-  private MemorySegment allocate(StoredForm form) {
-    long shardBytes = form.storedLength() / kind.scheme().k() + 2L * StripeShape.SHARD_TARGET_BYTES;
-    return Arena.ofAuto().allocate(shardBytes * kind.scheme().n(), 4 << 10);
   }
 
   private void sendStored(
@@ -304,7 +301,7 @@ final class ExtentWriter implements StripeWriter {
       awaitFirst();
     }
     return UploadPack.open(
-        new UploadPack.Source(store, cipher, upload.get().longTermKind, owner, serials),
+        new UploadPack.Source(store, cipher, upload.get().longTermKind, kind, owner, serials),
         leftBytes(),
         capacity(store.largeStripeBuffers),
         mayWait);
@@ -502,13 +499,13 @@ final class ExtentWriter implements StripeWriter {
   private void awaitFirst() throws IOException {
     try {
       var written = inFlight.getFirst().await();
-      var stored = written.stored();
+
       // Stripes are awaited in the order of their data.
       crc64 = Crc.CRC64NVME.combine(crc64, written.crc64(), Extent.length(written.extents()));
       extents.addAll(written.extents());
-      if (!stored.missing().isEmpty()) {
-        degraded.add(stored);
-      }
+      written.stored().stream()
+          .filter(stripe -> !stripe.missing().isEmpty())
+          .forEach(degraded::add);
       inFlight.removeFirst();
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -16,9 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
@@ -42,7 +40,6 @@ import ninebark.storagenode.background.ParallelKeys;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.DiskFile;
 import ninebark.storagenode.file.HugePages;
-import ninebark.storagenode.placement.HandoffDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -179,13 +176,8 @@ final class PackStore implements Packs {
   }
 
   private Stream<PlacementGroup> writableGroups(Target target, boolean mayBeFull) {
-    Predicate<DiskId> accepts = disk -> store.disks.takesWrites(disk, mayBeFull);
     return store.disks.groups(target).stream()
-        .filter(
-            group ->
-                IntStream.range(0, group.scheme().n())
-                    .allMatch(
-                        shard -> HandoffDisks.writeTarget(group, shard, accepts).isPresent()));
+        .filter(group -> store.disks.takesPack(group, mayBeFull));
   }
 
   @Override
@@ -353,7 +345,7 @@ final class PackStore implements Packs {
           arena.close();
         }
       }
-      return Optional.of(started.get().await().stored());
+      return Optional.of(started.get().await().stored().getFirst());
     }
 
     /**

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +37,15 @@ final class RangeFetch {
   private final PlacementGroup group;
   private final ReadCheck check;
   private final List<Part> parts;
+
+  /** The memory that is being filled. It is replaced when a slow read keeps using it. */
+  private Optional<SharedBuffer> buffer = Optional.empty();
+
+  private final Map<Part, DiskHealth.Request> waiting = new LinkedHashMap<>();
+  private final List<Part> failed = new ArrayList<>();
+
+  /** The shards for which the fetch has stopped waiting. */
+  private ShardSet givenUp = ShardSet.EMPTY;
 
   private RangeFetch(
       StripeStore store, Extent extent, PlacementGroup group, List<Range> ranges, ReadCheck check) {
@@ -69,22 +81,39 @@ final class RangeFetch {
   static SharedBuffer fetch(
       StripeStore store, Extent extent, List<Range> ranges, ReadCheck check, SharedBuffer first)
       throws IOException {
+    RangeFetch fetch;
     try {
-      return switch (extent.location()) {
+      switch (extent.location()) {
         case Extent.OwnStripe _, Extent.InPack _ ->
-            new RangeFetch(store, extent, store.disks.group(extent.group()), ranges, check)
-                .tryFetch(first);
+            fetch = new RangeFetch(store, extent, store.disks.group(extent.group()), ranges, check);
         case Extent.Remote _ -> {
           store.remote().fetch(extent, ranges, check, first.segment());
-          yield first;
+          return first;
         }
-      };
-    } catch (InterruptedException _) {
+      }
+    } catch (IOException | RuntimeException failure) {
       first.release();
+      throw failure;
+    }
+    return fetch.into(first);
+  }
+
+  private SharedBuffer into(SharedBuffer first) throws IOException {
+    buffer = Optional.of(first);
+    try {
+      while (!tryFetch()) {
+        // Waiting for a second buffer while holding the first could block all readers.
+        buffer.get().release();
+        buffer = Optional.empty();
+        buffer = Optional.of(SharedBuffer.from(first.pool()));
+      }
+      return buffer.get();
+    } catch (InterruptedException _) {
+      buffer.ifPresent(SharedBuffer::release);
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while reading a stripe");
     } catch (IOException | RuntimeException failure) {
-      first.release();
+      buffer.ifPresent(SharedBuffer::release);
       throw failure;
     }
   }
@@ -101,16 +130,19 @@ final class RangeFetch {
         .toList();
   }
 
-  private SharedBuffer tryFetch(SharedBuffer first) throws IOException, InterruptedException {
+  /**
+   * Returns false if the fetch must begin again in another buffer, because an outlier keeps the
+   * first.
+   */
+  private boolean tryFetch() throws IOException, InterruptedException {
     var results = new LinkedBlockingQueue<ReadResult>();
-    List<Part> failed = new ArrayList<>();
-    List<Part> waiting = new ArrayList<>();
+    waiting.clear();
+    failed.clear();
     for (var part : parts) {
-      if (isAvoided(part.shard)) {
+      if (givenUp.contains(part.shard) || isAvoided(part.shard)) {
         failed.add(part);
       } else {
-        waiting.add(part);
-        startRead(part, first, results);
+        waiting.put(part, startRead(part, buffer.orElseThrow(), results));
       }
     }
     long began = System.nanoTime();
@@ -120,29 +152,43 @@ final class RangeFetch {
     long hedgeAt = began + hedgeDelay;
     long timeoutAt = began + store.config.internal().readTimeout().toNanos();
     while (!waiting.isEmpty()) {
-      long now = System.nanoTime();
-      long wait = Math.max(0, Math.min(hedgeAt - now, timeoutAt - now));
+      long wait = Math.clamp(hedgeAt - System.nanoTime(), 0, DiskHealth.WATCH_INTERVAL.toNanos());
       var result = results.poll(wait, TimeUnit.NANOSECONDS);
       if (result != null) {
         waiting.remove(result.part);
         if (result.failure.isPresent()) {
           failed.add(result.part);
         }
-      } else if (System.nanoTime() - timeoutAt >= 0) {
-        waiting.forEach(part -> store.disks.health.reportFailure(group.disks().get(part.shard)));
-        return fetchWithoutSlow(first, waiting, failed);
-      } else {
-        var hedged = hedge(first, waiting, failed);
-        if (hedged.isPresent()) {
-          return hedged.get();
+        continue;
+      }
+      waiting.values().forEach(store.disks.health::watchRead);
+      if (System.nanoTime() - timeoutAt >= 0) {
+        waiting.values().forEach(read -> store.disks.health.reportFailure(read.disk));
+        reconstructInto(
+            buffer
+                .get()
+                .tryAnother()
+                .orElseThrow(
+                    () ->
+                        new UnreadableException(
+                            "a disk did not respond in time, and no memory is free to reconstruct its shard")));
+        return true;
+      }
+      if (waiting.values().stream().allMatch(read -> store.disks.health.isSlow(read.disk))) {
+        givenUp = givenUp.plus(shardsOf(waiting.keySet()));
+        return false;
+      }
+      if (System.nanoTime() - hedgeAt >= 0) {
+        if (hedge()) {
+          return true;
         }
         // On a busy machine more shards than parity are slow at first, or no memory is free.
         hedgeDelay *= 2;
         hedgeAt = System.nanoTime() + hedgeDelay;
       }
     }
-    reconstructParts(failed, first.segment(), ShardSet.EMPTY);
-    return first;
+    reconstructParts(failed, buffer.get().segment());
+    return true;
   }
 
   /** Returns true if the shard should be reconstructed at once instead of being read. */
@@ -154,7 +200,8 @@ final class RangeFetch {
         : store.disks.health.isAvoided(disk);
   }
 
-  private void startRead(Part part, SharedBuffer into, LinkedBlockingQueue<ReadResult> results) {
+  private DiskHealth.Request startRead(
+      Part part, SharedBuffer into, LinkedBlockingQueue<ReadResult> results) {
     into.retain();
     Consumer<Optional<IOException>> onEnd =
         failure -> {
@@ -163,7 +210,7 @@ final class RangeFetch {
         };
     var disk = group.disks().get(part.shard);
     var memory = into.segment().asSlice(part.at, part.length);
-    store.shards.start(extent, part.shard, disk, part.offset, memory, checkOf(part), onEnd);
+    return store.shards.start(extent, part.shard, disk, part.offset, memory, checkOf(part), onEnd);
   }
 
   private ReadCheck checkOf(Part part) {
@@ -171,88 +218,73 @@ final class RangeFetch {
   }
 
   /** Reconstructs the parts of slow reads, if memory and hedging budget allow. */
-  private Optional<SharedBuffer> hedge(SharedBuffer first, List<Part> slow, List<Part> failed)
-      throws InterruptedException {
-    if (slow.size() > group.scheme().m()) {
-      return Optional.empty();
+  private boolean hedge() throws InterruptedException {
+    if (waiting.size() > group.scheme().m()
+        || !store.disks.health.mayHedge(waiting.size() * group.scheme().k())) {
+      return false;
     }
-    // Also without a budget or memory, which a stalled disk soon uses up.
-    slow.forEach(part -> store.disks.health.reportOvertaken(group.disks().get(part.shard)));
-    if (!store.disks.health.mayHedge(slow.size() * group.scheme().k())) {
-      return Optional.empty();
-    }
-    var spare = first.tryAnother();
+    var spare = buffer.orElseThrow().tryAnother();
     if (spare.isEmpty()) {
-      return Optional.empty();
+      return false;
     }
-    store.metrics.hedges.increment(slow.size());
+    store.metrics.hedges.increment(waiting.size());
     try {
-      return Optional.of(reconstruct(first, spare.get(), slow, failed));
+      reconstructInto(spare.get());
+      return true;
     } catch (IOException _) {
-      spare.get().release();
-      return Optional.empty();
+      return false;
     }
   }
 
-  private SharedBuffer fetchWithoutSlow(SharedBuffer first, List<Part> slow, List<Part> failed)
-      throws IOException, InterruptedException {
-    var spare =
-        first
-            .tryAnother()
-            .orElseThrow(
-                () ->
-                    new UnreadableException(
-                        "a disk did not respond in time, and no memory is free to reconstruct its"
-                            + " shard"));
+  /**
+   * Completes the fetch in a spare buffer, without the pending reads. Releases the spare buffer if
+   * this fails.
+   */
+  private void reconstructInto(SharedBuffer spare) throws IOException, InterruptedException {
+    var first = buffer.orElseThrow();
+    var unused = spare;
     try {
-      return reconstruct(first, spare, slow, failed);
-    } catch (IOException failure) {
-      spare.release();
-      throw failure;
-    }
-  }
-
-  private SharedBuffer reconstruct(
-      SharedBuffer first, SharedBuffer spare, List<Part> slow, List<Part> failed)
-      throws IOException, InterruptedException {
-    var excluded = ShardSet.EMPTY;
-    for (var part : slow) {
-      excluded = excluded.with(part.shard);
-    }
-    List<Part> wanted = new ArrayList<>(slow);
-    wanted.addAll(failed);
-    for (var part : parts) {
-      if (!wanted.contains(part)) {
-        MemorySegment.copy(first.segment(), part.at, spare.segment(), part.at, part.length);
+      var wanted = new ArrayList<>(waiting.keySet());
+      wanted.addAll(failed);
+      for (var part : parts) {
+        if (!wanted.contains(part)) {
+          MemorySegment.copy(first.segment(), part.at, spare.segment(), part.at, part.length);
+        }
       }
+      reconstructParts(wanted, spare.segment());
+      buffer = Optional.of(spare);
+      unused = first;
+    } finally {
+      unused.release();
     }
-    reconstructParts(wanted, spare.segment(), excluded);
-    first.release();
-    return spare;
   }
 
-  private void reconstructParts(List<Part> wanted, MemorySegment into, ShardSet slow)
+  private static ShardSet shardsOf(Collection<Part> some) {
+    return ShardSet.of(some.stream().mapToInt(Part::shard).toArray());
+  }
+
+  private void reconstructParts(List<Part> wanted, MemorySegment into)
       throws IOException, InterruptedException {
-    var excluded = slow;
-    for (var part : wanted) {
-      excluded = excluded.with(part.shard);
-    }
+    var reconstruction =
+        new ShardReconstruction(store, extent, group, shardsOf(waiting.keySet()), shardsOf(wanted));
     for (var part : wanted) {
       try {
-        new ShardReconstruction(
-                store, extent, group, part.shard, excluded.without(part.shard), checkOf(part))
-            .reconstruct(part.offset, into.asSlice(part.at, part.length));
+        reconstruction.reconstruct(
+            part.shard, part.offset, into.asSlice(part.at, part.length), checkOf(part));
       } catch (UnreadableException failure) {
-        // Not enough other shards can be read, so the avoided disk is tried after all.
-        readFromAvoided(part, into, failure);
+        // Not enough other shards can be read, so the shard itself is tried after all.
+        if (waiting.containsKey(part)) {
+          throw failure;
+        }
+        readDirectly(part, into, failure);
       }
     }
   }
 
-  private void readFromAvoided(Part part, MemorySegment into, UnreadableException failure)
+  private void readDirectly(Part part, MemorySegment into, UnreadableException failure)
       throws IOException {
     var disk = group.disks().get(part.shard);
-    if (store.disks.disk(disk).isEmpty() || !store.disks.health.isAvoided(disk)) {
+    if (store.disks.disk(disk).isEmpty()) {
       throw failure;
     }
     try {

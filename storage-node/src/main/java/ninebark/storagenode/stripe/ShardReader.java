@@ -24,20 +24,25 @@ import ninebark.storagenode.trace.Trace;
 record ShardReader(
     ClusterDisks disks, StripeMetrics metrics, DamageListener listener, UseCount users) {
   /** Starts a read. The listener gets the failure, or nothing on success, and must not block. */
-  void start(
+  DiskHealth.Request start(
       Extent extent,
       int shard,
       DiskId id,
       int offset,
       MemorySegment into,
       ReadCheck check,
-      Consumer<Optional<IOException>> onEnd) {
+      Consumer<Optional<IOException>> listener) {
+    var request = new DiskHealth.Request(id, into.byteSize());
+    var onEnd = listener.andThen(_ -> request.end());
     users.retain();
     try {
+      // An avoided disk is the last resort, so it gets the longer timeout of an ordinary read.
       if (!(check instanceof ReadCheck.ByCaller(var ahead)
+          && !disks.health.isAvoided(id)
           && tryStartUnchecked(extent, shard, id, offset, into, ahead, onEnd))) {
         startChecked(extent, shard, id, offset, into, onEnd);
       }
+      return request;
     } finally {
       users.release();
     }
@@ -103,15 +108,13 @@ record ShardReader(
                   into,
                   ahead,
                   failure -> {
-                    if (failure.isPresent() && disks.health.hasStalled(id)) {
+                    if (failure.isPresent() && disks.health.isSlow(id)) {
                       // Another read would keep the memory, which the reconstruction needs.
-                      disks.health.reportFailure(id);
                       onEnd.accept(failure);
                     } else if (failure.isPresent()) {
                       startChecked(extent, shard, id, offset, into, onEnd);
                     } else {
-                      disks.health.reportRead(id, System.nanoTime() - began);
-                      disks.health.reportSuccess(id);
+                      disks.health.reportRead(id, began);
                       trace.add(StepKind.SHARD_READ, id, began);
                       onEnd.accept(failure);
                     }
@@ -183,8 +186,7 @@ record ShardReader(
     long began = System.nanoTime();
     try {
       disk.read(key, offset, into);
-      disks.health.reportRead(id, System.nanoTime() - began);
-      disks.health.reportSuccess(id);
+      disks.health.reportRead(id, began);
     } catch (ShardMissingException | ShardDamagedException | DiskOfflineException known) {
       throw known;
     } catch (IOException failure) {

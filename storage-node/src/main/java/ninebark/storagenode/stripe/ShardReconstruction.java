@@ -2,12 +2,13 @@ package ninebark.storagenode.stripe;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import ninebark.erasure.ShardSet;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
@@ -16,8 +17,8 @@ import ninebark.storagenode.trace.StepKind;
 import ninebark.storagenode.trace.Trace;
 
 /**
- * Reconstructs a range of one shard from the same range of k others. Works in slices, so that the
- * memory does not depend on the length of the range.
+ * Reconstructs ranges of the shards of one stripe, each from the same range of k others. Works in
+ * slices, so that the memory does not depend on the length of the range.
  */
 final class ShardReconstruction {
   static final int BUFFER_BYTES = 2 << 20;
@@ -27,33 +28,30 @@ final class ShardReconstruction {
   private final Extent extent;
   private final PlacementGroup group;
   private final StripeShape shape;
-  private final int wanted;
-  private final ReadCheck check;
 
   /** Shards that cannot be used. */
-  private ShardSet excluded;
+  private final ShardSet excluded;
 
-  /**
-   * @param excluded further shards that must not be read, besides {@code wanted}
-   */
+  /** Shards that were slow or have failed once, and are read only if the others do not suffice. */
+  private ShardSet doubtful;
+
   ShardReconstruction(
       StripeStore store,
       Extent extent,
       PlacementGroup group,
-      int wanted,
       ShardSet excluded,
-      ReadCheck check) {
+      ShardSet doubtful) {
     this.store = store;
     this.extent = extent;
     this.group = group;
-    this.wanted = wanted;
-    this.check = check;
-    this.excluded = excluded.with(wanted);
+    this.excluded = excluded;
+    this.doubtful = doubtful;
     shape = StripeShape.of(group.scheme(), extent);
   }
 
-  /** Writes the shard's bytes from {@code offset} to {@code into}. */
-  void reconstruct(int offset, MemorySegment into) throws IOException, InterruptedException {
+  /** Writes the bytes of a shard from {@code offset} to {@code into}. */
+  void reconstruct(int wanted, int offset, MemorySegment into, ReadCheck check)
+      throws IOException, InterruptedException {
     long began = System.nanoTime();
     int n = group.scheme().n();
     int slice =
@@ -64,7 +62,7 @@ final class ShardReconstruction {
                 * StripeShape.ALIGNMENT);
     for (int done = 0; done < into.byteSize(); done += slice) {
       int length = (int) Math.min(slice, into.byteSize() - done);
-      reconstructSlice(offset + done, into.asSlice(done, length));
+      new Slice(wanted, offset + done, check).reconstruct(into.asSlice(done, length));
     }
     store.metrics.reconstructed.increment();
     Trace.current().add(StepKind.RECONSTRUCTION, group.disks().get(wanted), began);
@@ -72,81 +70,117 @@ final class ShardReconstruction {
 
   private record ReadResult(int shard, Optional<IOException> failure) {}
 
-  private void reconstructSlice(int offset, MemorySegment into)
-      throws IOException, InterruptedException {
-    int length = (int) into.byteSize();
-    var buffer = store.reconstructionBuffers.acquire();
-    var references = new AtomicInteger(1);
-    try {
-      var shards = new MemorySegment[group.scheme().n()];
-      var present = ShardSet.EMPTY;
-      for (int shard = 0; shard < shards.length; shard++) {
-        if (shape.isImplied(shard)) {
-          shards[shard] = store.zeros.asSlice(0, length);
-          present = present.with(shard);
-        } else {
-          shards[shard] = buffer.asSlice((long) shard * sliceStride(), length);
-        }
-      }
-      shards[wanted] = into;
-      present = readSources(offset, shards, present, buffer, references);
-      store.codec(group.scheme()).reconstruct(shards, present, ShardSet.of(wanted), length);
-    } finally {
-      release(buffer, references);
+  /** The reads and the decoding of one slice. */
+  private final class Slice {
+    private final int wanted;
+    private final int offset;
+    private final ReadCheck check;
+    private final MemorySegment[] shards = new MemorySegment[group.scheme().n()];
+    private final LinkedBlockingQueue<ReadResult> results = new LinkedBlockingQueue<>();
+    private final Map<Integer, DiskHealth.Request> pending = new HashMap<>();
+    private final ArrayDeque<Integer> healthy = new ArrayDeque<>();
+    private final ArrayDeque<Integer> lastResort = new ArrayDeque<>();
+    private ShardSet present = ShardSet.EMPTY;
+
+    Slice(int wanted, int offset, ReadCheck check) {
+      this.wanted = wanted;
+      this.offset = offset;
+      this.check = check;
     }
-  }
 
-  private int sliceStride() {
-    return BUFFER_BYTES / group.scheme().n() / StripeShape.ALIGNMENT * StripeShape.ALIGNMENT;
-  }
-
-  private ShardSet readSources(
-      int offset,
-      MemorySegment[] shards,
-      ShardSet implied,
-      MemorySegment buffer,
-      AtomicInteger references)
-      throws IOException, InterruptedException {
-    int k = group.scheme().k();
-    var present = implied;
-    var candidates = candidates();
-    var results = new LinkedBlockingQueue<ReadResult>();
-    int next = 0;
-    int outstanding = 0;
-    boolean hedged = false;
-    long timeoutAt = System.nanoTime() + store.config.internal().readTimeout().toNanos();
-    Optional<IOException> last = Optional.empty();
-    while (present.size() < k) {
-      while (next < candidates.size() && (hedged || outstanding < k - present.size())) {
-        startRead(candidates.get(next++), offset, shards, results, buffer, references);
-        outstanding++;
-      }
-      if (outstanding == 0) {
-        throw unreadable(present, last);
-      }
-      long wait =
-          next < candidates.size() && !hedged
-              ? store.disks.health.hedgeDelayNanos(group.disks().get(candidates.getFirst()))
-              : timeoutAt - System.nanoTime();
-      var result = results.poll(Math.max(0, wait), TimeUnit.NANOSECONDS);
-      if (result == null) {
-        if (hedged || next == candidates.size()) {
-          if (System.nanoTime() - timeoutAt >= 0) {
-            throw unreadable(present, last);
+    void reconstruct(MemorySegment into) throws IOException, InterruptedException {
+      int length = (int) into.byteSize();
+      long stride =
+          (long) BUFFER_BYTES / shards.length / StripeShape.ALIGNMENT * StripeShape.ALIGNMENT;
+      var buffer = SharedBuffer.from(store.reconstructionBuffers);
+      try {
+        for (int shard = 0; shard < shards.length; shard++) {
+          shards[shard] = shard == wanted ? into : buffer.segment().asSlice(shard * stride, length);
+          if (shape.isImplied(shard)) {
+            shards[shard] = store.zeros.asSlice(0, length);
+            present = present.with(shard);
+          } else if (shard != wanted && !excluded.contains(shard)) {
+            enqueue(shard);
           }
         }
-        hedged = true;
-        continue;
-      }
-      outstanding--;
-      if (result.failure.isEmpty()) {
-        present = present.with(result.shard);
-      } else {
-        excluded = excluded.with(result.shard);
-        last = result.failure;
+        readSources(buffer);
+        store.codec(group.scheme()).reconstruct(shards, present, ShardSet.of(wanted), length);
+      } finally {
+        buffer.release();
       }
     }
-    return present;
+
+    private void enqueue(int shard) {
+      if (store.disks.health.isAvoided(group.disks().get(shard))) {
+        lastResort.addLast(shard);
+      } else if (doubtful.contains(shard) || store.disks.disk(group.disks().get(shard)).isEmpty()) {
+        // A handoff disk may have the shard of an offline disk.
+        lastResort.addFirst(shard);
+      } else {
+        healthy.add(shard);
+      }
+    }
+
+    private void readSources(SharedBuffer buffer) throws IOException, InterruptedException {
+      var health = store.disks.health;
+      long began = System.nanoTime();
+      long hedgeDelay = health.hedgeDelayNanos(group.disks().get(wanted));
+      Optional<IOException> last = Optional.empty();
+      while (present.size() < group.scheme().k()) {
+        long waited = System.nanoTime() - began;
+        // A read of an outlier would keep the buffer for long, so it is a later hedge than the
+        // others.
+        startReads(healthy, waited >= hedgeDelay, buffer);
+        startReads(
+            lastResort, waited >= hedgeDelay + store.config.internal().minLag().toNanos(), buffer);
+        var result = pending.isEmpty() ? null : results.poll(hedgeDelay, TimeUnit.NANOSECONDS);
+        if (result != null) {
+          note(result);
+          last = result.failure.isPresent() ? result.failure : last;
+        } else if (pending.isEmpty()
+            || System.nanoTime() - began >= store.config.internal().readTimeout().toNanos()) {
+          throw unreadable(present, last);
+        }
+        if (System.nanoTime() - began >= hedgeDelay) {
+          pending.values().forEach(health::watchRead);
+        }
+      }
+      pending.keySet().forEach(shard -> doubtful = doubtful.with(shard));
+    }
+
+    private void startReads(Queue<Integer> candidates, boolean isHedge, SharedBuffer buffer) {
+      while (!candidates.isEmpty()
+          && (isHedge || present.size() + pending.size() < group.scheme().k())) {
+        int shard = candidates.remove();
+        buffer.retain();
+        pending.put(
+            shard,
+            store.shards.start(
+                extent,
+                shard,
+                group.disks().get(shard),
+                offset,
+                shards[shard],
+                check,
+                failure -> {
+                  results.add(new ReadResult(shard, failure));
+                  buffer.release();
+                }));
+      }
+    }
+
+    private void note(ReadResult result) {
+      var disk = pending.remove(result.shard).disk;
+      if (result.failure.isEmpty()) {
+        present = present.with(result.shard);
+      } else if (!doubtful.contains(result.shard)) {
+        doubtful = doubtful.with(result.shard);
+        if (store.disks.health.isSlow(disk)) {
+          // The read may have been ended early, because its disk has become an outlier.
+          lastResort.add(result.shard);
+        }
+      }
+    }
   }
 
   private UnreadableException unreadable(ShardSet present, Optional<IOException> last) {
@@ -161,47 +195,5 @@ final class ShardReconstruction {
             + group.scheme().k();
     return last.map(cause -> new UnreadableException(message, cause))
         .orElseGet(() -> new UnreadableException(message));
-  }
-
-  /** Returns the shards to read, those on healthy disks first. */
-  private List<Integer> candidates() {
-    List<Integer> healthy = new ArrayList<>();
-    List<Integer> unhealthy = new ArrayList<>();
-    for (int shard = 0; shard < group.scheme().n(); shard++) {
-      if (shape.isImplied(shard) || excluded.contains(shard)) {
-        continue;
-      }
-      var disk = group.disks().get(shard);
-      (store.disks.isHealthy(disk) ? healthy : unhealthy).add(shard);
-    }
-    healthy.addAll(unhealthy);
-    return healthy;
-  }
-
-  private void startRead(
-      int shard,
-      int offset,
-      MemorySegment[] shards,
-      LinkedBlockingQueue<ReadResult> results,
-      MemorySegment buffer,
-      AtomicInteger references) {
-    references.incrementAndGet();
-    store.shards.start(
-        extent,
-        shard,
-        group.disks().get(shard),
-        offset,
-        shards[shard],
-        check,
-        failure -> {
-          results.add(new ReadResult(shard, failure));
-          release(buffer, references);
-        });
-  }
-
-  private void release(MemorySegment buffer, AtomicInteger references) {
-    if (references.decrementAndGet() == 0) {
-      store.reconstructionBuffers.release(buffer);
-    }
   }
 }

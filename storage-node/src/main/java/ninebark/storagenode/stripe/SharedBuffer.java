@@ -34,6 +34,10 @@ final class SharedBuffer {
     return tryFrom(pool);
   }
 
+  BufferPool pool() {
+    return pool;
+  }
+
   MemorySegment segment() {
     return segment;
   }

@@ -31,6 +31,7 @@ public record StripeConfig(
    * @param diskWait time that a write waits while too few disks accept shards: when an AZ fails,
    *     handoff disks replace its disks after a few seconds
    * @param readTimeout time for reading one shard; afterwards the reader reconstructs it
+   * @param minLag a request to an SSD counts as late no sooner than this; see {@link Outliers}
    * @param minHedgeDelay parity is read no sooner than this after the data shards
    * @param hedgePercent the most additional reads that replace slow ones, per 100 reads
    * @param breakerDelay time for which a disk that misbehaved is avoided; doubled each time
@@ -43,6 +44,7 @@ public record StripeConfig(
       Duration writeTimeout,
       Duration diskWait,
       Duration readTimeout,
+      Duration minLag,
       Duration minHedgeDelay,
       int hedgePercent,
       Duration breakerDelay,
@@ -55,6 +57,7 @@ public record StripeConfig(
             Duration.ofSeconds(10),
             Duration.ofSeconds(10),
             Duration.ofSeconds(10),
+            Duration.ofMillis(250),
             Duration.ofMillis(20),
             5,
             Duration.ofSeconds(1),
@@ -109,6 +112,7 @@ public record StripeConfig(
             usual.diskWait,
             usual.readTimeout,
             usual.readTimeout,
+            usual.readTimeout,
             usual.hedgePercent,
             usual.breakerDelay,
             usual.maxBreakerDelay));
@@ -128,6 +132,7 @@ public record StripeConfig(
             internal.writeTimeout.plus(more),
             internal.diskWait,
             internal.readTimeout.plus(more),
+            internal.minLag.plus(more),
             internal.minHedgeDelay,
             internal.hedgePercent,
             internal.breakerDelay,

@@ -15,6 +15,7 @@ final class StripeMetrics {
   final Counter bytesSaved;
   final Counter degradedStripes;
   final Counter retriedStripes;
+  final Counter shortenedStripes;
   final Counter reconstructed;
   final Counter hedges;
   final Counter missingShards;
@@ -22,7 +23,7 @@ final class StripeMetrics {
   final DistributionSummary remainingRedundancy;
   private final MeterRegistry registry;
 
-  StripeMetrics(ClientTraffic traffic, MeterRegistry registry) {
+  StripeMetrics(ClientTraffic traffic, DiskHealth health, MeterRegistry registry) {
     this.registry = registry;
     stripesWritten = counter("ninebark.stripes.written", "Stripes written");
     FunctionCounter.builder("ninebark.stripes.written.bytes", traffic, ClientTraffic::writtenBytes)
@@ -42,6 +43,14 @@ final class StripeMetrics {
         counter(
             "ninebark.stripes.degraded",
             "Stripes written without some of their shards, which are repaired");
+    shortenedStripes =
+        counter(
+            "ninebark.stripes.shortened",
+            "Stripes written with fewer data shards, to survive the loss of a machine while another is away");
+    FunctionCounter.builder("ninebark.disks.excluded", health, DiskHealth::exclusionCount)
+        .description(
+            "Times that this process began to avoid a drive that was much slower than the others")
+        .register(registry);
     retriedStripes =
         counter("ninebark.stripes.retried", "Stripes written again to another placement group");
     reconstructed =

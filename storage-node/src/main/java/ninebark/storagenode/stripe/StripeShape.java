@@ -1,5 +1,6 @@
 package ninebark.storagenode.stripe;
 
+import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
@@ -28,7 +29,12 @@ record StripeShape(Scheme scheme, int length, int storedData, int shardBytes) {
   private static final long TAGS_BYTES = 4L * DiskFile.PAGE_BYTES;
 
   static StripeShape of(Scheme scheme, int length) {
-    int wanted = Math.min(scheme.k(), Math.ceilDiv(length, SHARD_TARGET_BYTES));
+    return of(scheme, length, scheme.k());
+  }
+
+  /** Returns the shape with at most so many data shards. */
+  static StripeShape of(Scheme scheme, int length, int maxDataShards) {
+    int wanted = Math.min(maxDataShards, Math.ceilDiv(length, SHARD_TARGET_BYTES));
     int shardBytes = align(Math.ceilDiv(length, wanted));
     return new StripeShape(scheme, length, Math.ceilDiv(length, shardBytes), shardBytes);
   }
@@ -74,6 +80,16 @@ record StripeShape(Scheme scheme, int length, int storedData, int shardBytes) {
    */
   boolean isImplied(int shard) {
     return shard >= storedData && shard < scheme.k();
+  }
+
+  /** Returns the positions of the shards that are not implied. */
+  IntStream positions() {
+    return IntStream.range(0, scheme.n()).filter(shard -> !isImplied(shard));
+  }
+
+  /** Returns the length of all shards that are not implied. */
+  long storedBytes() {
+    return (long) storedShards() * shardBytes;
   }
 
   /** Returns the number of shards on disks. */

@@ -35,6 +35,7 @@ import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.EncryptedLength;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.Packs;
 import ninebark.storagenode.ReadAhead;
 import ninebark.storagenode.RemotePacks;
@@ -93,6 +94,10 @@ public final class StripeStore implements Stripes, AutoCloseable {
   final BufferPool smallStripeBuffers;
   final BufferPool largeStripeBuffers;
   final PackBuffers packBuffers;
+
+  /** Permits for the bytes of shards that do not fit into the buffers of their stripes. */
+  final FairSemaphore encodingMemory;
+
   final BufferPool smallPieceBuffers;
   final BufferPool pieceBuffers;
 
@@ -171,7 +176,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
       MeterRegistry registry) {
     this.config = config;
     this.cipher = cipher;
-    this.disks = new ClusterDisks(config.internal(), map, disks);
+    this.disks = new ClusterDisks(config.internal(), map, disks, this::setReservesOpen);
     this.clock = clock;
     this.randomness = randomness;
     this.listener = listener;
@@ -183,7 +188,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
         services
             .remotePacks()
             .map(tiers -> new RemoteFetch(tiers, readAheadBytes, System::nanoTime));
-    metrics = new StripeMetrics(traffic, registry);
+    metrics = new StripeMetrics(traffic, this.disks.health, registry);
     shards = new ShardReader(this.disks, metrics, listener, users);
     // A quarter is for small buffers. A writer that holds a small buffer and waits for a large one
     // never blocks the return of large ones.
@@ -200,6 +205,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     packBuffers =
         new PackBuffers(
             services.packMemoryBytes(), 2 * config.writeMemoryBytes(), System::nanoTime);
+    encodingMemory = new FairSemaphore(encodingMemoryBytes());
     smallPieceBuffers = new BufferPool(arena, SMALL_PIECE_BYTES, config.readMemoryBytes() / 4);
     long pieceBytes =
         (long) Math.max(config.internal().pieceBytes(), FrameTable.FRAME_BYTES) + TAGS_BYTES;
@@ -219,6 +225,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("small-stripe", smallStripeBuffers);
     metrics.registerPool("stripe", largeStripeBuffers);
     metrics.registerPool("pack", packBuffers, PackBuffers::usedBytes);
+    metrics.registerPool("shortened-stripe", encodingMemory, FairSemaphore::acquiredCount);
     metrics.registerPool("small-piece", smallPieceBuffers);
     metrics.registerPool("piece", pieceBuffers);
     metrics.registerPool("compressed-piece", compressedPieceBuffers);
@@ -226,6 +233,29 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("remote-compressed-piece", remoteCompressedBuffers);
     metrics.registerPool("rebuild", reconstructionBuffers);
     packs = new PackStore(this, arena);
+  }
+
+  long encodingMemoryBytes() {
+    return config.writeMemoryBytes() / 2;
+  }
+
+  private void setReservesOpen(boolean isOpen) {
+    List.of(
+            smallStripeBuffers,
+            largeStripeBuffers,
+            smallPieceBuffers,
+            pieceBuffers,
+            compressedPieceBuffers,
+            reconstructionBuffers)
+        .forEach(pool -> pool.setReserveOpen(isOpen));
+  }
+
+  /**
+   * Returns the online disks that this process avoids, because they are much slower than the
+   * others. A slow machine or link shows as all disks of that machine.
+   */
+  public Set<DiskId> slowDisks() {
+    return disks.health.slowDisks();
   }
 
   RemoteFetch remote() throws UnreadableException {

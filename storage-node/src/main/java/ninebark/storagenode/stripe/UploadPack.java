@@ -41,6 +41,7 @@ final class UploadPack {
    * The upload that fills packs.
    *
    * @param kind that of the storage class for older data
+   * @param stripeKind that of the upload's stripes, for a pack that cannot be stored
    * @param owner encrypted
    * @param serials those of the upload's writer
    */
@@ -48,6 +49,7 @@ final class UploadPack {
       StripeStore store,
       DataCipher cipher,
       StripeKind kind,
+      StripeKind stripeKind,
       StripeOwner owner,
       AtomicLong serials) {}
 
@@ -100,7 +102,8 @@ final class UploadPack {
     var scheme = source.kind.scheme();
     long limitBytes = store.packBuffers.limitBytes();
     var groups = store.disks.groups(source.kind);
-    if (limitBytes == 0 || groups.stream().noneMatch(store.disks::takesAllShards)) {
+    if (limitBytes == 0
+        || groups.stream().noneMatch(group -> store.disks.takesPack(group, false))) {
       return Optional.empty();
     }
     int fullLength =

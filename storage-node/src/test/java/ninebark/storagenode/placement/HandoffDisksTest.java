@@ -124,7 +124,7 @@ class HandoffDisksTest {
       var offline = Set.copyOf(disks.subList(0, offlineCount));
       Predicate<DiskId> usable = disk -> !offline.contains(disk);
       var after = HandoffDisks.assign(map, usable, offline::contains).orElse(map);
-      assertThat(HandoffDisks.acceptStripe(after.groups().getFirst(), usable))
+      assertThat(HandoffDisks.acceptStripe(after, after.groups().getFirst(), usable))
           .as("%d of 3 disks offline", offlineCount)
           .isEqualTo(offlineCount < 2);
     }

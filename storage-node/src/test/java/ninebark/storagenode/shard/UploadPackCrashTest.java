@@ -122,6 +122,7 @@ class UploadPackCrashTest {
             SimulatedDisk.minute(),
             usual.diskWait(),
             usual.readTimeout(),
+            SimulatedDisk.minute(),
             usual.minHedgeDelay(),
             usual.hedgePercent(),
             usual.breakerDelay(),

@@ -51,6 +51,7 @@ public final class TestCluster implements AutoCloseable {
               Duration.ofMillis(100),
               Duration.ofMinutes(1),
               Duration.ofMinutes(1),
+              Duration.ofMinutes(1),
               5,
               Duration.ofMillis(200),
               Duration.ofSeconds(1)));

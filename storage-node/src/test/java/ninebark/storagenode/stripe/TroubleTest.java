@@ -15,17 +15,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
@@ -63,6 +59,7 @@ class TroubleTest {
               Duration.ofSeconds(60),
               Duration.ofMillis(100),
               Duration.ofSeconds(60),
+              Duration.ofSeconds(60),
               Duration.ofMillis(30),
               100,
               Duration.ofMillis(200),
@@ -71,7 +68,7 @@ class TroubleTest {
   @TempDir Path folder;
 
   /** Passes all calls to a disk; subclasses intercept reads and appends. */
-  private static class Intercepted implements ShardDisk {
+  static class Intercepted implements ShardDisk {
     final ShardDisk disk;
 
     Intercepted(ShardDisk disk) {
@@ -161,69 +158,6 @@ class TroubleTest {
       } finally {
         release.countDown();
       }
-    }
-  }
-
-  @Test
-  @Timeout(50)
-  void a_stalled_disk_of_another_node_does_not_keep_the_memory_of_all_readers() throws Exception {
-    try (var cluster = new TestCluster(folder, TIGHT, ShardStoreConfig.DEFAULT)) {
-      var bytes = TestCluster.random(200_000, 1);
-      var extents = cluster.put(bytes);
-      var stalled = cluster.group(extents.getFirst()).disks().getFirst();
-      var release = new Semaphore(0);
-      var unanswered = new LinkedBlockingQueue<Consumer<Optional<IOException>>>();
-      cluster.wrapper =
-          disk ->
-              disk.id().equals(stalled)
-                  ? new Intercepted(disk) {
-                    @Override
-                    void beforeRead() {
-                      release.acquireUninterruptibly();
-                    }
-
-                    @Override
-                    public boolean startUncheckedRead(
-                        ShardKey key,
-                        int offset,
-                        MemorySegment into,
-                        ReadAhead ahead,
-                        Consumer<Optional<IOException>> onEnd) {
-                      unanswered.add(onEnd);
-                      return true;
-                    }
-                  }
-                  : disk;
-      var readers = Executors.newVirtualThreadPerTaskExecutor();
-      try {
-        // Only bytes of that disk: on a busy machine, the others would look slow as well.
-        var reads =
-            Stream.generate(() -> readers.submit(() -> cluster.get(extents, 0, 100)))
-                .limit(60)
-                .toList();
-        Waiting.await(
-            () -> {
-              if (cluster.store.disks.health.hasStalled(stalled)) {
-                expire(unanswered);
-              }
-              return reads.stream().allMatch(Future::isDone);
-            });
-        for (var each : reads) {
-          assertThat(each.get()).isEqualTo(Arrays.copyOf(bytes, 100));
-        }
-      } finally {
-        release.release(1_000);
-        readers.shutdownNow();
-        readers.close();
-        expire(unanswered);
-      }
-    }
-  }
-
-  /** Ends reads as a connection does when their time is over. */
-  private static void expire(Queue<Consumer<Optional<IOException>>> reads) {
-    for (var read = reads.poll(); read != null; read = reads.poll()) {
-      read.accept(Optional.of(new IOException("no reply in time")));
     }
   }
 

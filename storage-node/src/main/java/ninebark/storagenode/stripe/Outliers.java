@@ -1,0 +1,175 @@
+package ninebark.storagenode.stripe;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.FailureDomains;
+import ninebark.storagenode.FailureDomains.PhysicalDrive;
+
+/**
+ * The drives and machines that are much slower than their peers. It gets the time from its caller,
+ * and does no I/O.
+ *
+ * <p>A request is <em>late</em> when it has taken several times as long as those of other drives. A
+ * drive collects a debt for the time in which it has a late request, and the debt shrinks by a
+ * tenth of the time that passes. So one stall of a second excludes a drive, and so does frequent
+ * lateness, while an occasional hiccup does not. Afterwards the drive is on probation: one late
+ * request excludes it again, and for twice as long.
+ *
+ * <p>A slow link or a slow machine makes all its drives late, so a machine is excluded with half of
+ * its drives. Nothing is excluded while many drives are late or offline, because then the store is
+ * busy, or this process itself is the sick one.
+ *
+ * <p>Threads: safe for any number. Times are those of {@link System#nanoTime}.
+ */
+final class Outliers {
+  /** The debt that excludes a drive, as a multiple of the time after which a request is late. */
+  private static final int DEBT_FACTOR = 4;
+
+  private static final int REPAYMENT_DIVISOR = 10;
+
+  private record Debt(long nanos, long updated, long lateAfterNanos) {}
+
+  private record Exclusion(long until, long nanos) {}
+
+  private final long firstNanos;
+  private final long longestNanos;
+
+  /** By the name of the drive. Guarded by this. */
+  private final Map<String, Debt> debts = new HashMap<>();
+
+  private final Map<DiskId, Exclusion> exclusions = new ConcurrentHashMap<>();
+
+  /**
+   * @param first the length of a first exclusion
+   * @param longest the limit for later exclusions, and the length of the probation
+   */
+  Outliers(Duration first, Duration longest) {
+    firstNanos = first.toNanos();
+    longestNanos = longest.toNanos();
+  }
+
+  boolean isExcluded(DiskId disk, long now) {
+    var exclusion = exclusions.get(disk);
+    return exclusion != null && now - exclusion.until < 0;
+  }
+
+  /**
+   * Returns the excluded disks. A disk that has relapsed stays among them while it is tried again.
+   */
+  Set<DiskId> reported(long now) {
+    var disks = new HashSet<DiskId>();
+    exclusions.forEach(
+        (disk, exclusion) -> {
+          if (now - exclusion.until < (exclusion.nanos > firstNanos ? firstNanos : 0)) {
+            disks.add(disk);
+          }
+        });
+    return disks;
+  }
+
+  /**
+   * Notes that a request is late. It is called repeatedly for as long as the request is pending.
+   *
+   * @param lateAfterNanos the time that the request was allowed
+   * @return the drives that this call has excluded
+   */
+  synchronized List<PhysicalDrive> reportLate(
+      DiskId disk, long lateAfterNanos, long now, FailureDomains tree, Predicate<DiskId> isOnline) {
+    var drive = tree.drive(disk);
+    var before = debts.getOrDefault(drive.name(), new Debt(0, now - lateAfterNanos, 0));
+    long passed = Math.max(0, now - before.updated);
+    // Limited, because this process may have stood still itself.
+    long debt =
+        Math.max(0, before.nanos - passed / REPAYMENT_DIVISOR) + Math.min(passed, lateAfterNanos);
+    long limit = DEBT_FACTOR * lateAfterNanos;
+    debts.put(drive.name(), new Debt(Math.min(debt, limit), now, lateAfterNanos));
+    var neighbours = tree.machine(disk).drives();
+    var healthy =
+        neighbours.stream()
+            .filter(other -> !other.equals(drive) && !isExcluded(other, now))
+            .toList();
+    if (isExcluded(disk, now)) {
+      // Trying a drive that still owes an answer would only leave more memory with it.
+      (healthy.isEmpty() ? neighbours : List.of(drive))
+          .forEach(each -> prolong(each, now + firstNanos));
+      return List.of();
+    }
+    if ((debt < limit && !isOnProbation(disk, now)) || !mayExclude(tree, isOnline, now)) {
+      return List.of();
+    }
+    var excluded = new ArrayList<>(List.of(drive));
+    if (!tree.isSingleServer()
+        && neighbours.size() - healthy.size() >= Math.max(2, healthy.size())) {
+      excluded.addAll(healthy);
+    }
+    excluded.forEach(each -> each.folders().forEach(folder -> exclude(folder.disk(), now)));
+    return excluded;
+  }
+
+  private void prolong(PhysicalDrive drive, long until) {
+    for (var folder : drive.folders()) {
+      exclusions.computeIfPresent(
+          folder.disk(),
+          (_, known) -> known.until - until < 0 ? new Exclusion(until, known.nanos) : known);
+    }
+  }
+
+  private void exclude(DiskId disk, long now) {
+    long nanos =
+        isOnProbation(disk, now)
+            ? Math.min(2 * exclusions.get(disk).nanos, longestNanos)
+            : firstNanos;
+    exclusions.put(disk, new Exclusion(now + nanos, nanos));
+  }
+
+  private boolean isExcluded(PhysicalDrive drive, long now) {
+    return isExcluded(drive.folders().getFirst().disk(), now);
+  }
+
+  private boolean isOnProbation(DiskId disk, long now) {
+    var exclusion = exclusions.get(disk);
+    return exclusion != null && now - exclusion.until < longestNanos;
+  }
+
+  private boolean isLate(PhysicalDrive drive, long now) {
+    var debt = debts.get(drive.name());
+    return debt != null && now - debt.updated < debt.lateAfterNanos;
+  }
+
+  private boolean mayExclude(FailureDomains tree, Predicate<DiskId> isOnline, long now) {
+    var troubled =
+        tree.drives().stream()
+            .filter(
+                drive ->
+                    isLate(drive, now)
+                        || isExcluded(drive, now)
+                        || !isOnline.test(drive.folders().getFirst().disk()))
+            .toList();
+    return isMinority(troubled, tree.drives());
+  }
+
+  /**
+   * Returns true if some drives are fewer than half of all, or one of several drives, or in one of
+   * several machines.
+   */
+  static boolean isMinority(List<PhysicalDrive> some, List<PhysicalDrive> all) {
+    long driveCount = count(some, PhysicalDrive::name);
+    long allCount = count(all, PhysicalDrive::name);
+    return 2 * driveCount < allCount
+        || (driveCount == 1 && allCount > 1)
+        || (count(some, PhysicalDrive::machine) == 1 && count(all, PhysicalDrive::machine) > 1);
+  }
+
+  private static long count(List<PhysicalDrive> drives, Function<PhysicalDrive, String> name) {
+    return drives.stream().map(name).distinct().count();
+  }
+}
