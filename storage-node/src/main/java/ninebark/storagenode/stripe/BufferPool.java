@@ -77,6 +77,10 @@ final class BufferPool {
     reserveCount = wanted;
   }
 
+  boolean isMostlyFree() {
+    return 2 * usedBytes() < count * bufferBytes;
+  }
+
   boolean hasWaiters() {
     return permits.hasWaiters();
   }

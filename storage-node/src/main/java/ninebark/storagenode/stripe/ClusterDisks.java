@@ -58,6 +58,11 @@ final class ClusterDisks {
     return map.get().group(id);
   }
 
+  /** Returns true in a cluster, where most disks are in other machines. */
+  boolean areRemote() {
+    return !map.get().domains().isSingleServer();
+  }
+
   boolean wasRemoved(GroupId id) {
     return map.get().wasRemoved(id);
   }

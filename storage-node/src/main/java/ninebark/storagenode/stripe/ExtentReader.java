@@ -3,6 +3,7 @@ package ninebark.storagenode.stripe;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,19 +17,30 @@ import ninebark.storagenode.StripeReader;
 import ninebark.storagenode.trace.Trace;
 
 /**
- * Reads a range across extents piece by piece; prefetches one piece if memory allows. Pieces that
- * are in memory are read by the caller, others by a thread of their own.
+ * Reads a range across extents piece by piece; prefetches pieces if memory allows. Pieces that are
+ * in memory are read by the caller, others by a thread of their own.
+ *
+ * <p>It begins with one prefetched piece. In a cluster, that window doubles whenever the caller has
+ * had to wait, so it grows until it covers the round trip to the other machines. Further pieces
+ * take only the first half of the memory for downloads.
  *
  * <p>Threads: one; other threads may close pieces.
  */
 final class ExtentReader implements StripeReader {
+  /** With pieces of 512 KiB, this allows 330 MB/s at a round trip of 25 ms. */
+  private static final int MAX_WINDOW = 16;
+
+  /** The shortest wait for a piece that widens the window. */
+  private static final long LONG_WAIT_NANOS = 5_000_000;
+
   private final StripeStore store;
   private final DataCipher cipher;
   private final List<Extent> extents;
   private int extentIndex;
   private int offsetInExtent;
   private long left;
-  private Optional<Prefetch> prefetch = Optional.empty();
+  private final ArrayDeque<Prefetch> prefetched = new ArrayDeque<>();
+  private int window = 1;
   private boolean closed;
 
   /** The current extent; its pieces are fetched one after the other. */
@@ -57,29 +69,44 @@ final class ExtentReader implements StripeReader {
     if (closed) {
       throw new IllegalStateException("the reader is closed");
     }
-    var current = prefetch;
-    if (current.isEmpty()) {
-      if (left == 0) {
-        return Optional.empty();
-      }
-      current = Optional.of(startFetch(SharedBuffer.from(nextPool())));
+    if (prefetched.isEmpty() && left == 0) {
+      return Optional.empty();
     }
-    prefetch = Optional.empty();
-    var buffer = await(current.get());
-    store.traffic.addRead(current.get().length);
-    if (!current.get().fromMemory) {
+    var current =
+        prefetched.isEmpty() ? startFetch(SharedBuffer.from(nextPool())) : prefetched.remove();
+    long began = System.nanoTime();
+    var buffer = await(current);
+    if (System.nanoTime() - began >= LONG_WAIT_NANOS && store.disks.areRemote()) {
+      window = Math.min(2 * window, MAX_WINDOW);
+    }
+    store.traffic.addRead(current.length);
+    if (!current.fromMemory) {
       // The disks can read the next piece while the current piece is in use.
       prefetch();
     }
-    return Optional.of(
-        new ReadPiece(store.users, buffer, current.get().skip, current.get().length));
+    return Optional.of(new ReadPiece(store.users, buffer, current.skip, current.length));
   }
 
   @Override
   public void prefetch() {
-    if (left > 0 && prefetch.isEmpty()) {
-      prefetch = SharedBuffer.tryFrom(nextPool()).map(this::startFetch);
+    while (left > 0 && (prefetched.isEmpty() || mayPrefetchMore())) {
+      if (!prefetched.isEmpty()) {
+        // An earlier piece may still use it.
+        stripe = Optional.empty();
+      }
+      var buffer = SharedBuffer.tryFrom(nextPool());
+      if (buffer.isEmpty()) {
+        return;
+      }
+      prefetched.add(startFetch(buffer.get()));
     }
+  }
+
+  /** Remote tiers have a read-ahead of their own. */
+  private boolean mayPrefetchMore() {
+    return prefetched.size() < window
+        && nextPool() != store.remotePieceBuffers
+        && nextPool().isMostlyFree();
   }
 
   private BufferPool nextPool() {
@@ -194,8 +221,8 @@ final class ExtentReader implements StripeReader {
       return;
     }
     closed = true;
-    prefetch.ifPresent(ExtentReader::releaseLater);
-    prefetch = Optional.empty();
+    prefetched.forEach(ExtentReader::releaseLater);
+    prefetched.clear();
     store.users.release();
   }
 

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,8 +22,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -368,6 +372,30 @@ class TroubleTest {
               };
       assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
       assertThat(parityRanges).containsExactly(new ReadAhead(0, extent.shardBytes()));
+    }
+  }
+
+  @Test
+  void a_download_from_distant_machines_reads_ahead_with_up_to_half_of_the_memory()
+      throws IOException {
+    try (var cluster = new TestCluster(folder, TestCluster.SMALL, ShardStoreConfig.DEFAULT)) {
+      cluster.map = cluster.map.withCodes(Optional.of(new ChosenCodes(Map.of(), false)));
+      var bytes = TestCluster.random(12 << 20, 1);
+      var extents = cluster.put(bytes);
+      var mostBytes = new AtomicLong();
+      cluster.wrapper =
+          disk ->
+              new Intercepted(disk) {
+                @Override
+                void beforeRead() {
+                  LockSupport.parkNanos(100_000_000);
+                  mostBytes.accumulateAndGet(cluster.store.pieceBuffers.usedBytes(), Math::max);
+                }
+              };
+      assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
+      assertThat(mostBytes.get() / cluster.store.pieceBuffers.bufferBytes())
+          .as("of 23 buffers")
+          .isEqualTo(12);
     }
   }
 }
