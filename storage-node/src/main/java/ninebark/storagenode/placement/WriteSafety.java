@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -28,6 +29,7 @@ public final class WriteSafety {
   private static final int MIN_DOMAINS = 3;
 
   private final PlacementGroup group;
+  private final boolean survivesMachine;
 
   /** For each kind of failure domain that the group survives, the name of a disk's domain. */
   private final List<Function<DiskId, String>> levels = new ArrayList<>();
@@ -37,27 +39,37 @@ public final class WriteSafety {
    */
   public WriteSafety(ClusterMap map, PlacementGroup group) {
     this.group = group;
-    if (group.allDisks().stream().allMatch(disk -> map.location(disk).isPresent())) {
-      var tree = map.domains();
+    var tree = map.domains();
+    boolean isKnown = group.allDisks().stream().allMatch(disk -> map.location(disk).isPresent());
+    if (isKnown) {
       addIfSurvived(map, disk -> tree.drive(disk).machine());
-      if (tree.hasSharedDrives()) {
-        addIfSurvived(map, disk -> tree.drive(disk).name());
-      }
+    }
+    survivesMachine = !levels.isEmpty();
+    if (isKnown && tree.hasSharedDrives()) {
+      addIfSurvived(map, disk -> tree.drive(disk).name());
     }
   }
 
   private void addIfSurvived(ClusterMap map, Function<DiskId, String> level) {
-    long domainCount =
+    var remaining =
         group.disks().stream()
             .filter(disk -> !map.failed().contains(disk))
             .map(level)
-            .distinct()
-            .count();
-    if (domainCount >= MIN_DOMAINS
-        && worstLoss(group.disks().stream().map(Optional::of).toList(), level)
-            <= group.scheme().m()) {
+            .collect(Collectors.toSet());
+    // A domain that was given up does not return, so the group is as strong as it is without that
+    // domain.
+    var holders =
+        group.disks().stream()
+            .map(disk -> Optional.of(disk).filter(_ -> remaining.contains(level.apply(disk))))
+            .toList();
+    if (remaining.size() >= MIN_DOMAINS && worstLoss(holders, level) <= group.scheme().m()) {
       levels.add(level);
     }
+  }
+
+  /** Returns true if the safe stripes of this group survive the loss of any one machine. */
+  public boolean survivesMachine() {
+    return survivesMachine;
   }
 
   /**

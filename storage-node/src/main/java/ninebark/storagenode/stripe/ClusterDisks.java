@@ -3,11 +3,13 @@ package ninebark.storagenode.stripe;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -30,6 +32,9 @@ final class ClusterDisks {
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final DiskUsage usage;
   final DiskHealth health;
+  private volatile StrongGroups strong = new StrongGroups(-1, Set.of());
+
+  private record StrongGroups(long epoch, Set<GroupId> ids) {}
 
   ClusterDisks(
       StripeConfig.Internal config,
@@ -108,6 +113,23 @@ final class ClusterDisks {
   boolean isSafe(PlacementGroup group, List<Optional<DiskId>> holders) {
     return (group.handoffDisks().isEmpty() && !holders.contains(Optional.empty()))
         || safety(group).isSafe(holders);
+  }
+
+  /** Returns those of the groups that survive the loss of a machine, or all if none does. */
+  List<PlacementGroup> strongest(List<PlacementGroup> groups) {
+    var now = map.get();
+    if (strong.epoch != now.epoch()) {
+      strong =
+          new StrongGroups(
+              now.epoch(),
+              now.groups().stream()
+                  .filter(group -> new WriteSafety(now, group).survivesMachine())
+                  .map(PlacementGroup::id)
+                  .collect(Collectors.toSet()));
+    }
+    var ids = strong.ids;
+    var found = groups.stream().filter(group -> ids.contains(group.id())).toList();
+    return found.isEmpty() ? groups : found;
   }
 
   WriteSafety safety(PlacementGroup group) {

@@ -21,27 +21,30 @@ record EncodedStripe(StripeShape shape, MemorySegment memory, Runnable release) 
     return new EncodedStripe(shape, buffer, () -> {}).encode(store);
   }
 
-  /** Encodes a copy of the data, after waiting for the memory. */
+  /**
+   * Encodes a copy of the data, after waiting for its {@link #permits}, which the caller must
+   * release.
+   */
   static EncodedStripe ofCopy(StripeStore store, StripeShape shape, MemorySegment data)
       throws InterruptedException {
-    long permits = Math.min(shape.storedBytes(), store.encodingMemoryBytes());
-    store.encodingMemory.acquire(permits);
+    store.encodingMemory.acquire(permits(store, shape));
     var arena = Arena.ofShared();
-    Runnable release =
-        () -> {
-          store.encodingMemory.release(permits);
-          arena.close();
-        };
     try {
       var memory =
           arena
               .allocate(shape.storedBytes(), DiskFile.PAGE_BYTES)
               .copyFrom(data.asSlice(0, shape.length()));
-      return new EncodedStripe(shape, memory, release).encode(store);
+      return new EncodedStripe(shape, memory, arena::close).encode(store);
     } catch (RuntimeException | Error failure) {
-      release.run();
+      arena.close();
+      store.encodingMemory.release(permits(store, shape));
       throw failure;
     }
+  }
+
+  /** Returns the part of the store's memory for encoding that a copy takes. */
+  static long permits(StripeStore store, StripeShape shape) {
+    return Math.min(shape.storedBytes(), store.encodingMemoryBytes());
   }
 
   /** Returns a shard that is not implied. */

@@ -24,9 +24,9 @@ import ninebark.storagenode.FailureDomains.PhysicalDrive;
  * lateness, while an occasional hiccup does not. Afterwards the drive is on probation: one late
  * request excludes it again, and for twice as long.
  *
- * <p>A slow link or a slow machine makes all its drives late, so a machine is excluded with half of
- * its drives. Nothing is excluded while many drives are late or offline, because then the store is
- * busy, or this process itself is the sick one.
+ * <p>A slow link or a slow machine makes all its drives late, so a machine is excluded with three,
+ * or with half, of its drives. Nothing is excluded while many drives are late or offline, because
+ * then the store is busy, or this process itself is the sick one.
  *
  * <p>Threads: safe for any number. Times are those of {@link System#nanoTime}.
  */
@@ -108,7 +108,7 @@ final class Outliers {
     }
     var excluded = new ArrayList<>(List.of(drive));
     if (!tree.isSingleServer()
-        && neighbours.size() - healthy.size() >= Math.max(2, healthy.size())) {
+        && neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3)) {
       excluded.addAll(healthy);
     }
     excluded.forEach(each -> each.folders().forEach(folder -> exclude(folder.disk(), now)));

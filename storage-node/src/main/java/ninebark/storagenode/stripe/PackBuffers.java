@@ -114,12 +114,24 @@ final class PackBuffers implements AutoCloseable {
       }
     }
 
-    void release() {
-      sending.release(permits);
+    /** Lets the next pack be sent, although a hung drive may still use this buffer. */
+    void endTurn() {
       lock.lock();
       try {
-        usedBytes -= memory.byteSize();
+        sending.release(permits);
         fullBytes -= permits > 0 ? memory.byteSize() : 0;
+        permits = 0;
+        released.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    void release() {
+      lock.lock();
+      try {
+        endTurn();
+        usedBytes -= memory.byteSize();
         idleBytes += memory.byteSize();
         idle.add(new Idle(arena, memory, nanos.getAsLong()));
         released.signalAll();

@@ -171,6 +171,10 @@ final class ShardWrites {
         failures);
   }
 
+  boolean areDurable() {
+    return appends.stream().allMatch(Append::isDurable);
+  }
+
   /** Waits until each disk has answered or has missed the deadline. */
   void awaitAnswers() {
     appends.forEach(append -> append.answer.join());

@@ -141,6 +141,17 @@ final class StripePlacement {
     var answers = new HashMap<DiskId, Boolean>();
     Predicate<DiskId> takesWrites = disk -> answers.computeIfAbsent(disk, isUsable::test);
     var groups = groups();
+    var strongest = store.disks.strongest(groups);
+    // Weaker groups exist only until rebalancing has spread them, and the status reports them.
+    return plan(strongest, takesWrites)
+        .or(
+            () ->
+                strongest.size() < groups.size() && (mayShorten || pack.isPresent())
+                    ? plan(groups, takesWrites)
+                    : Optional.empty());
+  }
+
+  private Optional<Plan> plan(List<PlacementGroup> groups, Predicate<DiskId> takesWrites) {
     var onOwnDisks =
         groups.stream()
             .filter(group -> usual.positions().mapToObj(group.disks()::get).allMatch(takesWrites))

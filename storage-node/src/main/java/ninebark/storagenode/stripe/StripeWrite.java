@@ -45,7 +45,12 @@ import org.slf4j.LoggerFactory;
  */
 final class StripeWrite {
   private static final Logger LOG = LoggerFactory.getLogger(StripeWrite.class);
-  private static final int MAX_ATTEMPTS = 4;
+
+  /**
+   * Three attempts may each find another drive of a slow machine, before the whole machine is
+   * excluded.
+   */
+  private static final int MAX_ATTEMPTS = 5;
 
   private final StripeStore store;
 
@@ -239,10 +244,7 @@ final class StripeWrite {
    * @param buffer holds the contents, with space for padding and parity
    */
   static StripeWrite upload(
-      UploadPack.Source source,
-      UploadPack.Contents contents,
-      MemorySegment buffer,
-      Runnable release) {
+      UploadPack.Source source, UploadPack.Contents contents, PackBuffers.Buffer buffer) {
     int length = EncryptedLength.plain(contents.packBytes());
     var write =
         new StripeWrite(
@@ -251,11 +253,18 @@ final class StripeWrite {
             source.kind(),
             StripeOwner.ofUploadedPack(contents.memberBytes()),
             source.serials(),
-            buffer,
+            buffer.memory(),
             length,
             length,
             source.store().newStripe(source.serials().getAndIncrement()),
-            release);
+            buffer::release);
+    var _ =
+        write.outcome.whenComplete(
+            (_, _) -> {
+              if (!write.attempts.stream().allMatch(ShardWrites::areDurable)) {
+                buffer.endTurn();
+              }
+            });
     write.uploaded = Optional.of(new Uploaded(contents, source.stripeKind()));
     return write.start();
   }
@@ -340,13 +349,16 @@ final class StripeWrite {
       throws IOException, InterruptedException {
     Optional<IOException> firstFailure = Optional.empty();
     for (int number = 1; number <= MAX_ATTEMPTS; number++) {
-      if (uploaded.isPresent() && placement.withoutOutliers().isEmpty()) {
+      var ofPack =
+          uploaded.flatMap(
+              _ -> placement.withoutOutliers().filter(plan -> plan.missing().findAny().isEmpty()));
+      if (uploaded.isPresent() && ofPack.isEmpty()) {
         return writeMembers(uploaded.get());
       }
       boolean mayRetry = number < MAX_ATTEMPTS;
       var attempt =
           attempt(
-              placement.await(firstFailure),
+              ofPack.isPresent() ? ofPack.get() : placement.await(firstFailure),
               () -> mayRetry && (uploaded.isPresent() || placement.withoutOutliers().isPresent()));
       var result = attempt.result;
       placement.failed.addAll(result.failures().keySet());
@@ -425,6 +437,9 @@ final class StripeWrite {
     } finally {
       leaveBatch();
       if (!inBuffer.equals(Optional.of(encoded))) {
+        // The next attempt needs the permits. An outlier that keeps the memory gets no further
+        // shards.
+        store.encodingMemory.release(EncodedStripe.permits(store, plan.shape()));
         runLater(
             () -> {
               writes.awaitEnd();

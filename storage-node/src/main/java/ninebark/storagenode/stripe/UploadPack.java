@@ -211,7 +211,7 @@ final class UploadPack {
     }
     var scheme = source.kind.scheme();
     buffer.awaitTurn((long) contents.packBytes / scheme.k() * scheme.n());
-    return StripeWrite.upload(source, contents, buffer.memory(), buffer::release);
+    return StripeWrite.upload(source, contents, buffer);
   }
 
   private List<EncryptedPiece> encryptAll() throws IOException {

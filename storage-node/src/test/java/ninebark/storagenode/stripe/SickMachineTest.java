@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -17,6 +18,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
@@ -27,8 +30,12 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.Packs;
+import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ReadAhead;
+import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.StripeOwner;
+import ninebark.storagenode.StripeWriter;
 import ninebark.storagenode.UnwritableException;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.HandoffDisks;
@@ -149,6 +156,24 @@ class SickMachineTest {
                         }
 
                         @Override
+                        public boolean startUncheckedRead(
+                            ShardKey key,
+                            int offset,
+                            MemorySegment into,
+                            ReadAhead ahead,
+                            Consumer<Optional<IOException>> onEnd) {
+                          if (fault == Fault.HANGS) {
+                            // A connection ends such a read after a while.
+                            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+                                .execute(
+                                    () ->
+                                        onEnd.accept(
+                                            Optional.of(new IOException("no reply in time"))));
+                          }
+                          return fault == Fault.HANGS;
+                        }
+
+                        @Override
                         void beforeRead() throws IOException {
                           if (fault == Fault.DIES_UNNOTICED) {
                             sick.forEach(cluster::remove);
@@ -263,5 +288,51 @@ class SickMachineTest {
     cluster.wrapper = TroubleTest.Intercepted::new;
     inject(Fault.DEAD, machine(1));
     assertThat(isIntact(object)).isTrue();
+  }
+
+  @Test
+  void a_group_that_survives_no_machine_does_not_attract_the_writes() throws IOException {
+    arrange(3, 4, Scheme.rs(4, 2));
+    var groups = new ArrayList<>(cluster.map.groups());
+    var onTwoMachines =
+        Stream.of(1, 2).flatMap(number -> machine(number).stream().limit(3)).toList();
+    groups.set(0, new PlacementGroup(groups.getFirst().id(), scheme, onTwoMachines));
+    cluster.map = cluster.map.withGroups(groups);
+    inject(Fault.DEAD, machine(0));
+    var object = put(300_000);
+    heal();
+    inject(Fault.DEAD, machine(2));
+    assertThat(isIntact(object)).isTrue();
+  }
+
+  @Test
+  void uploads_that_have_filled_their_packs_go_on_without_a_hung_drive() throws IOException {
+    arrange(3, 3, Scheme.rs(5, 4));
+    var kind = StripeKind.of(scheme);
+    var bytes = new byte[14 << 20];
+    var writers = new ArrayList<StripeWriter>();
+    for (int number = 0; number < 3; number++) {
+      writers.add(
+          cluster.store.write(
+              new StripeOwner(1, "key", number, 0), kind, kind, OptionalLong.of(bytes.length)));
+      writers.getLast().write(ByteBuffer.wrap(bytes));
+    }
+    inject(Fault.HANGS, machine(0).subList(0, 1));
+    // Together, the packs are more than may be on the way to the disks.
+    var uploads =
+        writers.stream()
+            .map(
+                writer ->
+                    CompletableFuture.supplyAsync(() -> finish(writer), Thread::startVirtualThread))
+            .toList();
+    assertThat(uploads).allMatch(upload -> Extent.length(upload.join()) == bytes.length);
+  }
+
+  private static List<Extent> finish(StripeWriter writer) {
+    try (writer) {
+      return writer.finish();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
   }
 }
