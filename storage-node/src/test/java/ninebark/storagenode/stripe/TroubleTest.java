@@ -23,7 +23,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.ChosenCodes;
@@ -40,6 +39,7 @@ import ninebark.storagenode.ShardLabel;
 import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.UnwritableException;
+import ninebark.storagenode.fixture.Pace;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import org.junit.jupiter.api.Tag;
@@ -388,7 +388,7 @@ class TroubleTest {
               new Intercepted(disk) {
                 @Override
                 void beforeRead() {
-                  LockSupport.parkNanos(100_000_000);
+                  Pace.pause(Duration.ofMillis(100));
                   mostBytes.accumulateAndGet(cluster.store.pieceBuffers.usedBytes(), Math::max);
                 }
               };
