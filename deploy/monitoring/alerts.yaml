@@ -30,7 +30,7 @@ groups:
           summary: "{{ $labels.job }} has lost parts of objects"
           description: >-
             The last consistency check found too few shards of {{ $value }} stripes. Replace and erase no disk now: one
-            that is offline may hold the missing shards. Run 'ninebark scrub status' to see which objects are affected,
+            that is offline may hold the missing shards. Run 'ninebark disk scrub status' to see which objects are affected,
             and bring back offline disks. Restore from a backup what stays lost.
 
       - alert: NinebarkRedundancyGone
@@ -103,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} will be full within two weeks"
           description: >-
-            At the rate of the last two days, most disks will have no free space in two weeks. Run 'ninebark quota
+            At the rate of the last two days, most disks will have no free space in two weeks. Run 'ninebark bucket quota
             show' to see who uses the space. Plan more disks now, or nodes in a cluster.
 
       - alert: NinebarkCertificateExpires
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: "A remote tier of {{ $labels.job }} needs attention"
           description: >-
-            It cannot be reached, is paused, or has failed its check. Run 'ninebark tier list'.
+            It cannot be reached, is paused, or has failed its check. Run 'ninebark lifecycle tier list'.
 
       - alert: NinebarkRootKeyWithoutBackup
         expr: max by (job) (ninebark_status_root_key_backup{job=~"ninebark.*"}) == 0
@@ -202,7 +202,7 @@ groups:
         annotations:
           summary: "There is no copy of the root key of {{ $labels.job }}"
           description: >-
-            Without the root key, no data can be read, not even from intact disks. Run 'ninebark keys backup FILE' and keep
+            Without the root key, no data can be read, not even from intact disks. Run 'ninebark keys root backup FILE' and keep
             the file away from this machine.
 
       - alert: NinebarkErrors
@@ -241,7 +241,7 @@ groups:
           summary: "Data on disk {{ $labels.disk }} was not verified for {{ $value | humanizeDuration }}"
           description: >-
             Scrubbing finds corruption while it can still be repaired. It is late if it was paused, or if the disk is slow
-            or offline. Run 'ninebark scrub status' to see the progress of each disk, and 'ninebark scrub resume' after a
+            or offline. Run 'ninebark disk scrub status' to see the progress of each disk, and 'ninebark disk scrub resume' after a
             pause. If the disk cannot keep up, raise scrub.max-bytes-per-second.
 
       - alert: NinebarkNotificationsLate
@@ -291,5 +291,5 @@ groups:
         annotations:
           summary: "{{ $labels.scope }} {{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota"
           description: >-
-            At 100 %, uploads are refused with QuotaExceeded. Delete objects or raise the quota: 'ninebark quota show', then
-            'ninebark quota set'.
+            At 100 %, uploads are refused with QuotaExceeded. Delete objects or raise the quota: 'ninebark bucket quota show', then
+            'ninebark bucket quota set'.

@@ -68,7 +68,7 @@ services:
         if [ ! -e /data/.migration-copied ]; then
           curl -fsS --noproxy '*' --retry 10 --aws-sigv4 aws:amz:us-east-1:s3 --user "$$MINIO_ROOT_USER:$$MINIO_ROOT_PASSWORD" \
             -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -o /dev/shm/iam.zip $$old/minio/admin/v3/export-iam &&
-            ninebark import iam /dev/shm/iam.zip --root-user "$$MINIO_ROOT_USER" | tee /tmp/users &&
+            ninebark migrate iam /dev/shm/iam.zip --root-user "$$MINIO_ROOT_USER" | tee /tmp/users &&
             ! grep -q '^no counterpart' /tmp/users || omitted
           copy --public --delete --yes
           copy verify --metadata

@@ -71,6 +71,10 @@ class Machine:
         require(not check or result.returncode == 0, f"{self.name}: found exit code {result.returncode}, expected 0\n{transcript}")
         return result.stdout
 
+    def group(self, name):
+        """Returns the word that release 0.3.0 has put before a command, or no word if an earlier release is installed."""
+        return [] if "\n  doctor " in self.run("ninebark", "--help") else [name]
+
     def install(self, package):
         """Installs a package, and returns what it has asked of systemd."""
         requests = self.root / "run/requests"

@@ -35,7 +35,7 @@ disk:
   sleep: false
 # Labels instead of the detected flash and hdd: {hdd: [/mnt/d1, node-1, 3f2a]}. Name a folder, a node, or the beginning of a disk id.
 device-classes: {}
-# Your prices per TB of disk space and month, in any currency, for 'classes' and 'lifecycle preview': {flash: 8, hdd: 1.5}.
+# Your prices per TB of disk space and month, in any currency, for 'lifecycle classes' and 'lifecycle preview': {flash: 8, hdd: 1.5}.
 prices: {}
 
 # ---- Access ----
@@ -162,7 +162,7 @@ garbage-collection:
   # Age from which data of unfinished uploads is deleted. Keep it longer than your slowest upload of an object or part.
   orphan-age: 1 d
   # Time without a new part after which a multipart upload is aborted, in every bucket, such as 7 d. At least orphan-age.
-  # With null, uploads stay until a client or a lifecycle rule aborts them; 'ninebark uploads' lists them.
+  # With null, uploads stay until a client or a lifecycle rule aborts them; 'ninebark bucket uploads' lists them.
   abandoned-upload-age: null
 # Lifecycle rules.
 lifecycle:
@@ -249,7 +249,7 @@ classes:
     survives-azs-count: 1
     # Use only disks with this label, see device-classes; null for the label with the most space, for archives hdd.
     device-class: null
-    # zstd compresses new objects where it saves space; null for none. 'ninebark reencode' compresses old ones.
+    # zstd compresses new objects where it saves space; null for none. 'ninebark lifecycle reencode' compresses old ones.
     compression: null
     # Delays of RestoreObject: {expedited: 1 min, standard: 3 h, bulk: 12 h}; null if objects are read without it.
     archive: null

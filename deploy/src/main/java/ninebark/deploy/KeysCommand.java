@@ -1,160 +1,17 @@
 package ninebark.deploy;
 
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.Optional;
-import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
-import ninebark.deploy.admin.client.LocalServer;
-import ninebark.deploy.admin.keys.KeysEndpoints;
-import ninebark.deploy.admin.keys.KeysView;
-import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.ConfigFile;
-import ninebark.deploy.setup.credentials.RootKey;
-import ninebark.deploy.setup.plan.DataFolder;
-import ninebark.storagenode.units.Amounts;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
-/** Keeps the root key safe, and replaces it. */
+/** {@code ninebark keys}: the commands for encryption keys. */
 @Command(
     name = "keys",
-    description = "Keep the keys safe that encrypt all data.",
-    synopsisSubcommandLabel = "COMMAND")
-final class KeysCommand extends CommandGroup {
-  @Command(
-      name = "backup",
-      description = {
-        "Copy the root key to a file, for example on a USB stick.",
-        "",
-        "Without this key, the store's data cannot be read. 'ninebark status' reminds of it until"
-            + " there is a copy. Keep the copy apart from the disks.",
-        ""
-      })
-  int backup(
-      @Parameters(paramLabel = "FILE", description = "The new file.") Path copy,
-      @Option(
-              names = "--data",
-              paramLabel = "DIR",
-              description = "Data folder of the server (default: that of the running server).")
-          Optional<Path> folder,
-      @Option(
-              names = "--config",
-              paramLabel = "FILE",
-              description =
-                  "Configuration file of the server (default: /etc/ninebark/ninebark.yaml, if there"
-                      + " is one).")
-          Optional<Path> file)
-      throws IOException, ConfigException {
-    var config = ConfigFile.ofServer(file, folder);
-    var running =
-        file.isPresent()
-            ? Optional.<LocalServer>empty()
-            : LocalServer.find(folder, System.getenv());
-    var key =
-        running.isPresent()
-            ? RootKey.of(System.getenv(), running.get().rootKey(), config.keyService())
-            : DataFolder.rootKey(config.data(), config, System.getenv());
-    key.backUp(copy);
-    // Without options, any server that runs on this machine is chosen, so the output names it.
-    var data = running.map(LocalServer::data).orElse(config.data()).toAbsolutePath().normalize();
-    print(
-        "The root key of the store in %s is saved in %s. Keep this file apart from the disks.\n"
-            .formatted(data, copy));
-    return 0;
-  }
-
-  @Command(
-      name = "list",
-      description = {
-        "Show the KMS keys, and how many objects would be lost without each.",
-        "",
-        "All versions count. This reads the entries of all objects in the index."
-      })
-  int list(@Mixin AdminOptions server) throws IOException, InterruptedException {
-    return server.print(
-        to -> to.query(KeysEndpoints.KEYS, Map.of()), KeysView.class, KeysView::text);
-  }
-
-  @Command(
-      name = "delete",
-      description = {
-        "Destroy a KMS key and the objects that it protects, after a waiting period.",
-        "",
-        "The key stops at once. Until it is destroyed, 'aws kms cancel-key-deletion' brings it"
-            + " back.",
-        ""
-      })
-  int delete(
-      @Parameters(paramLabel = "KEY", description = "Id, ARN or alias of the key.") String key,
-      @Option(
-              names = "--days",
-              paramLabel = "NUMBER",
-              defaultValue = "30",
-              description = "Waiting period, 7 to 30 days (default: 30).")
-          int days,
-      @Option(names = "--yes", description = "Do it, instead of only showing what would be lost.")
-          boolean yes,
-      @Mixin AdminOptions server)
-      throws IOException, InterruptedException {
-    var found =
-        server.fetch(
-            to -> to.query(KeysEndpoints.KEYS, Map.of(KeysEndpoints.KEY, key)), KeysView.class);
-    if (!yes) {
-      server.print(found.text());
-      report("ninebark: add --yes to destroy this key and its objects after " + days + " days");
-      return CommandLine.ExitCode.SOFTWARE;
-    }
-    var parameters =
-        Map.of(
-            KeysEndpoints.KEY,
-            found.keys().getFirst().id(),
-            KeysEndpoints.DAYS,
-            Integer.toString(days));
-    return server.print(
-        to -> to.command(KeysEndpoints.DELETE, parameters), KeysView.class, KeysView::text);
-  }
-
-  @Command(
-      name = "rotate",
-      description = {
-        "Replace the root key while the store runs.",
-        "",
-        "New data is encrypted under the new key, and so are the KMS keys and the secrets of users."
-            + " No object is read or written. The old key stays in the file, because old objects"
-            + " need it. Back the file up again afterwards.",
-        ""
-      })
-  int rotate(
-      @Option(
-              names = "--end-sessions",
-              description =
-                  "Also end all temporary access keys, console logins and shared links. Use this if"
-                      + " the old key may be stolen, because it can otherwise forge them for 36"
-                      + " hours.")
-          boolean endsSessions,
-      @Mixin AdminOptions server)
-      throws IOException, InterruptedException {
-    var sessions =
-        endsSessions
-            ? """
-            All temporary access keys, console logins and shared links under earlier root keys have ended.
-            A stolen root key can also reveal other secrets, so follow 'If the root key was stolen' in ENCRYPTION.md.
-            """
-            : "Temporary access keys under the old key work for another 36 hours. If that key"
-                + " may be stolen, end them now: ninebark keys rotate --end-sessions\n";
-    return server.print(
-        to ->
-            to.command(endsSessions ? KeysEndpoints.END_SESSIONS : KeysEndpoints.ROTATE, Map.of()),
-        KeysEndpoints.Rotation.class,
-        rotation ->
-            "The root key is replaced, and %s encrypted under the new one. Now back it up: ninebark keys backup FILE\n%s"
-                .formatted(
-                    Amounts.count(rotation.secretCount(), "user or key is", "users and keys are"),
-                    sessions));
-  }
-}
+    description = {
+      "Manage the encryption keys: the root key and the KMS keys.",
+      "",
+      "For access keys, see 'ninebark user' and 'ninebark account'.",
+      ""
+    },
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {RootKeyCommand.class, KmsKeysCommand.class})
+final class KeysCommand extends CommandGroup {}

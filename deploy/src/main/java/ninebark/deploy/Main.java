@@ -5,39 +5,20 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import ninebark.deploy.admin.audit.AuditCommand;
-import ninebark.deploy.admin.backup.ArchiveCommand;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.cert.CertCommand;
-import ninebark.deploy.admin.clock.ClockCommand;
-import ninebark.deploy.admin.cluster.ClusterCommand;
 import ninebark.deploy.admin.diagnose.DiagnoseCommand;
 import ninebark.deploy.admin.disk.DiskCommand;
-import ninebark.deploy.admin.disk.RebalanceCommand;
-import ninebark.deploy.admin.durability.AvailabilityCommand;
 import ninebark.deploy.admin.durability.DurabilityCommand;
-import ninebark.deploy.admin.events.EventsCommand;
 import ninebark.deploy.admin.explain.ExplainCommand;
-import ninebark.deploy.admin.imports.ImportCommand;
 import ninebark.deploy.admin.lab.LabCommand;
-import ninebark.deploy.admin.lifecycle.ClassesCommand;
 import ninebark.deploy.admin.lifecycle.LifecycleCommand;
-import ninebark.deploy.admin.lifecycle.ReencodeCommand;
-import ninebark.deploy.admin.lifecycle.UploadsCommand;
 import ninebark.deploy.admin.migrate.MigrateCommand;
-import ninebark.deploy.admin.quota.QuotaCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
-import ninebark.deploy.admin.scrub.ScrubCommand;
 import ninebark.deploy.admin.sizing.PlanCommand;
 import ninebark.deploy.admin.status.StatusCommand;
-import ninebark.deploy.admin.tier.TierCommand;
 import ninebark.deploy.admin.upgrade.UpgradeCommand;
 import ninebark.deploy.admin.user.AccountCommand;
-import ninebark.deploy.admin.user.DoctorCommand;
-import ninebark.deploy.admin.user.PolicyCommand;
 import ninebark.deploy.admin.user.UserCommand;
-import ninebark.deploy.admin.watch.WatchCommand;
 import ninebark.deploy.membership.NodeCommand;
 import ninebark.deploy.membership.NotAdmittedException;
 import ninebark.deploy.process.CarrierThreads;
@@ -46,7 +27,10 @@ import ninebark.deploy.setup.minio.McDocuments;
 import ninebark.storagenode.failure.Failures;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Column;
+import picocli.CommandLine.Help.TextTable;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 
 /** The executable: a command line with subcommands. */
@@ -54,6 +38,7 @@ import picocli.CommandLine.Spec;
     name = "ninebark",
     description = "A self-hosted, S3-compatible distributed object store.",
     synopsisSubcommandLabel = "COMMAND",
+    commandListHeading = "",
     versionProvider = Version.class,
     footer = {
       "",
@@ -64,50 +49,48 @@ import picocli.CommandLine.Spec;
     })
 public final class Main implements Runnable {
   private static final int HELP_COLUMNS = 100;
+  private static final int NAME_COLUMNS = 14;
+
+  /** The commands that the help lists under one heading. */
+  private record Topic(String heading, List<Class<?>> commands) {}
+
+  private static final List<Topic> TOPICS =
+      List.of(
+          new Topic(
+              "Run a store",
+              List.of(
+                  ServerCommand.class,
+                  StatusCommand.class,
+                  ConfigCommand.class,
+                  UpgradeCommand.class)),
+          new Topic(
+              "Drives and machines",
+              List.of(PlanCommand.class, DiskCommand.class, NodeCommand.class, IndexCommand.class)),
+          new Topic(
+              "Users and keys",
+              List.of(
+                  UserCommand.class, AccountCommand.class, KeysCommand.class, CertCommand.class)),
+          new Topic("Buckets", List.of(BucketCommand.class, LifecycleCommand.class)),
+          new Topic(
+              "Copies and recovery",
+              List.of(
+                  BackupCommand.class,
+                  RecoverCommand.class,
+                  ReplicateCommand.class,
+                  MigrateCommand.class)),
+          new Topic(
+              "Measure and learn",
+              List.of(BenchCommand.class, DurabilityCommand.class, LabCommand.class)),
+          new Topic(
+              "Get help",
+              List.of(
+                  ExplainCommand.class,
+                  CheckCommand.class,
+                  DiagnoseCommand.class,
+                  CommandLine.HelpCommand.class)));
 
   static final List<Class<?>> COMMANDS =
-      List.of(
-          ServerCommand.class,
-          ConfigCommand.class,
-          UserCommand.class,
-          AccountCommand.class,
-          PolicyCommand.class,
-          DoctorCommand.class,
-          ImportCommand.class,
-          MigrateCommand.class,
-          QuotaCommand.class,
-          WatchCommand.class,
-          EventsCommand.class,
-          ReplicateCommand.class,
-          BackupCommand.class,
-          RestoreCommand.class,
-          ArchiveCommand.class,
-          StatusCommand.class,
-          BenchCommand.class,
-          PlanCommand.class,
-          DurabilityCommand.class,
-          AvailabilityCommand.class,
-          LabCommand.class,
-          ScrubCommand.class,
-          DiskCommand.class,
-          NodeCommand.class,
-          RebalanceCommand.class,
-          LifecycleCommand.class,
-          ClassesCommand.class,
-          UploadsCommand.class,
-          TierCommand.class,
-          ReencodeCommand.class,
-          ExplainCommand.class,
-          AuditCommand.class,
-          DiagnoseCommand.class,
-          KeysCommand.class,
-          RecoverCommand.class,
-          CertCommand.class,
-          ClusterCommand.class,
-          IndexCommand.class,
-          ClockCommand.class,
-          UpgradeCommand.class,
-          CommandLine.HelpCommand.class);
+      TOPICS.stream().flatMap(topic -> topic.commands().stream()).toList();
 
   @Spec private CommandSpec spec;
 
@@ -120,6 +103,11 @@ public final class Main implements Runnable {
   }
 
   static int run(String... arguments) {
+    var renamed = FormerNames.advice(List.of(arguments));
+    if (renamed.isPresent()) {
+      System.err.println("ninebark: " + renamed.get());
+      return CommandLine.ExitCode.USAGE;
+    }
     return line(commands(arguments)).execute(arguments);
   }
 
@@ -127,9 +115,50 @@ public final class Main implements Runnable {
     var line = new CommandLine(new Main());
     commands.forEach(line::addSubcommand);
     unify(line);
+    line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Main::listByTopic);
     return line.setExecutionExceptionHandler(Main::explain)
+        .setExecutionStrategy(Main::execute)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(HELP_COLUMNS);
+  }
+
+  private static String listByTopic(CommandLine.Help help) {
+    var text = new StringBuilder();
+    for (var topic : TOPICS) {
+      var table =
+          TextTable.forColumns(
+              help.colorScheme(),
+              new Column(NAME_COLUMNS, 2, Column.Overflow.SPAN),
+              new Column(HELP_COLUMNS - NAME_COLUMNS, 0, Column.Overflow.WRAP));
+      for (var command : topic.commands()) {
+        var usage = CommandSpec.forAnnotatedObject(command).usageMessage();
+        var lines = usage.header().length > 0 ? usage.header() : usage.description();
+        table.addRowValues(nameOf(command), lines[0].replace("%n", ""));
+      }
+      text.append("\n%s:\n%s".formatted(topic.heading(), table));
+    }
+    return text.toString();
+  }
+
+  /**
+   * Runs the last subcommand. It would not see the options before its name, so those are refused:
+   * an ignored {@code --admin} would send the command to the wrong server.
+   */
+  private static int execute(CommandLine.ParseResult parsed) {
+    for (var level = parsed; level.hasSubcommand(); level = level.subcommand()) {
+      for (var option : level.matchedOptions()) {
+        if (option.scopeType() == CommandLine.ScopeType.LOCAL
+            && !option.usageHelp()
+            && !option.versionHelp()) {
+          var last = parsed.asCommandLineList().getLast();
+          throw new CommandLine.ParameterException(
+              last,
+              "found %s before '%s', expected all options after it"
+                  .formatted(option.longestName(), last.getCommandName()));
+        }
+      }
+    }
+    return new CommandLine.RunLast().execute(parsed);
   }
 
   /** Gives a command and its subcommands the same help options and layout. */

@@ -92,7 +92,7 @@ class AccountCommandTest {
     try (var store = TestStore.start(data, "", Map.of());
         var proxy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       var direct = store.endpoint();
-      assertThat(printed(0, "doctor", "--endpoint", direct.toString(), "--data", "" + data))
+      assertThat(printed(0, "check", "proxy", "--endpoint", direct.toString(), "--data", "" + data))
           .doesNotContain("changed");
 
       Thread.startVirtualThread(
@@ -107,7 +107,7 @@ class AccountCommandTest {
             }
           });
       var behind = "http://127.0.0.1:" + proxy.getLocalPort();
-      assertThat(printed(1, "doctor", "--endpoint", behind, "--data", "" + data))
+      assertThat(printed(1, "check", "proxy", "--endpoint", behind, "--data", "" + data))
           .contains("sent /ninebark-doctor-/a%2Fb, received /ninebark-doctor-/a/b")
           .containsPattern("double slash +ok")
           .containsPattern("upload of 2 MiB +ok")

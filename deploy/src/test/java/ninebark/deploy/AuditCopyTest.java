@@ -1,6 +1,5 @@
 package ninebark.deploy;
 
-import static ninebark.deploy.CommandOutput.printed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import ninebark.deploy.admin.audit.AuditCommand;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,10 +90,12 @@ class AuditCopyTest {
           s3.getObject(r -> r.bucket(BUCKET).key(object.key()), copy.resolve(name));
         }
         var log = folder.resolve("data/audit").toString();
-        var verified = printed(0, "audit", "verify", copy.toString());
-        assertThat(verified).startsWith("unbroken: lines 1 to ");
+        // The access log of the last request may still be written to standard output.
+        var verified = CommandOutput.withExitCode(new AuditCommand(), List.of(copy.toString()));
+        assertThat(verified).startsWith("0 unbroken: lines 1 to ");
         var hash = verified.substring(verified.lastIndexOf(' ')).strip();
-        assertThat(printed(0, "audit", "verify", "--noted", hash, log)).startsWith("unbroken");
+        assertThat(CommandOutput.withExitCode(new AuditCommand(), List.of("--noted", hash, log)))
+            .startsWith("0 unbroken");
         Await.await(TIMEOUT, () -> received.size() >= 3);
         assertThat(Files.readAllLines(Path.of(log, "audit-000000000001.jsonl")))
             .startsWith(received.toArray(String[]::new));

@@ -134,7 +134,7 @@ class AuditTest {
       assertThat(logIn(store, "guessed")).isEqualTo(403);
       awaitLogged("denied ninebark:console-login");
       assertNoSecrets(store, secret);
-      printed(0, "rebalance", "stop", "--admin", store.admin());
+      printed(0, "disk", "rebalance", "stop", "--admin", store.admin());
       awaitLogged("allowed ninebark:rebalance/stop");
     }
     // On a slow disk, the last lines are written after the store has closed.
@@ -166,7 +166,7 @@ class AuditTest {
     assertThat(log().toString()).doesNotContain(secret, StoreProcess.SECRET_KEY);
 
     var audit = folder.resolve("data/audit").toString();
-    assertThat(printed(0, "audit", "verify", audit))
+    assertThat(printed(0, "check", "audit", audit))
         .startsWith("unbroken: lines 1 to " + log().size());
   }
 

@@ -19,8 +19,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.BackupCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
@@ -95,7 +93,7 @@ class BackupCrashIT {
     start();
     s3.createBucket(r -> r.bucket(BUCKET));
     CommandOutput.printed(
-        0, "keys", "backup", "" + folder.resolve("saved.key"), "--data", "" + data);
+        0, "keys", "root", "backup", "" + folder.resolve("saved.key"), "--data", "" + data);
   }
 
   private void loseStore() throws Exception {

@@ -16,10 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.ArchiveCommand;
-import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.backup.OfflineCommand;
 import ninebark.deploy.admin.client.AdminClient;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.client.S3Provider;
 import ninebark.storagenode.file.Folders;
@@ -137,7 +135,7 @@ class BackupIT {
   }
 
   private String backUp(String keyFile) {
-    CommandOutput.printed(0, "keys", "backup", keyFile, "--data", data);
+    CommandOutput.printed(0, "keys", "root", "backup", keyFile, "--data", data);
     var printed = backup("start", "--to", url, "--wait");
     assertThat(printed).startsWith("0 ");
     return printed;
@@ -159,7 +157,7 @@ class BackupIT {
     try (var other = store.otherClient()) {
       other.createBucket(r -> r.bucket("other"));
     }
-    assertThat(backup("start", "--to", url)).startsWith("1 ").contains("keys backup");
+    assertThat(backup("start", "--to", url)).startsWith("1 ").contains("keys root backup");
     backUp(savedKey);
     assertThat(backup("status")).startsWith("0 OK");
     assertThat(backup("start", "--to", url, "--keep", "90d", "--wait")).startsWith("0 ");
@@ -192,7 +190,7 @@ class BackupIT {
     s3.deleteBucket(r -> r.bucket(BUCKET));
     CommandOutput.printed(0, "user", "add", "intruder", "--policy", "readonly", "--data", data);
     backUp(savedKey);
-    CommandOutput.printed(0, "keys", "rotate", "--data", data);
+    CommandOutput.printed(0, "keys", "root", "rotate", "--data", data);
     assertThat(backup("status")).startsWith("1 ").contains("newer root key");
     backUp(savedKey + ".lost");
     var orphan = "packs/000000000001-0000000000000001";
@@ -219,7 +217,7 @@ class BackupIT {
     assertThat(CommandOutput.printed(0, "user", "list", "--data", data)).doesNotContain("intruder");
     assertThat(restore()).startsWith("1 ").contains("newer root key");
     CommandOutput.printed(0, "recover", "resume", "--yes", "--data", data);
-    CommandOutput.printed(0, "keys", "backup", savedKey + ".new", "--data", data);
+    CommandOutput.printed(0, "keys", "root", "backup", savedKey + ".new", "--data", data);
     assertThat(backup("start", "--to", url)).startsWith("1 ").contains("another store");
     assertThat(backup("start", "--to", url + "/new")).startsWith("0 ").contains("for 90 d");
   }
@@ -357,9 +355,9 @@ class BackupIT {
     assertOriginals(s3);
 
     var options = List.of("--from", url, "--key", savedKey);
-    assertThat(run(new ArchiveCommand(PROVIDER), options, "list")).startsWith("0 ").contains(KEYS);
+    assertThat(run(new OfflineCommand(PROVIDER), options, "list")).startsWith("0 ").contains(KEYS);
     for (int i = 0; i < 2; i++) {
-      assertThat(run(new ArchiveCommand(PROVIDER), options, "extract", "--to", "" + folder))
+      assertThat(run(new OfflineCommand(PROVIDER), options, "extract", "--to", "" + folder))
           .startsWith("0 ")
           .contains("4 of 4");
     }
@@ -405,7 +403,7 @@ class BackupIT {
                   });
               return true;
             });
-    CommandOutput.printed(0, "keys", "backup", savedKey, "--data", data);
+    CommandOutput.printed(0, "keys", "root", "backup", savedKey, "--data", data);
     Thread.startVirtualThread(compaction);
     // Each folder gets all bytes. A member that moves while it is read is retried below.
     int count = 0;

@@ -110,7 +110,7 @@ class ClusterIT {
       Await.await(TIMEOUT, broker::isReady);
       var declared = new YAMLMapper().readTree(broker.destinations().get(broker.name()));
       var secret = folder.resolve("secret");
-      var command = new ArrayList<>(List.of("events", "add", broker.name()));
+      var command = new ArrayList<>(List.of("bucket", "events", "add", broker.name()));
       command.addAll(List.of(declared.get("url").asString(), "--data", gateway));
       command.addAll(List.of("--topic", declared.get("topic").asString()));
       if (declared.has("secret")) {
@@ -120,7 +120,10 @@ class ClusterIT {
       // All gateways learn of it, also the one that will continue.
       rules.add(rule(printed(0, command.toArray(String[]::new))));
     }
-    rules.add(rule(printed(0, "events", "add", "gone", "http://127.0.0.1:1", "--data", gateway)));
+    rules.add(
+        rule(
+            printed(
+                0, "bucket", "events", "add", "gone", "http://127.0.0.1:1", "--data", gateway)));
     s3.createBucket(create -> create.bucket(BUCKET));
     s3.putBucketNotificationConfiguration(
         put ->

@@ -18,7 +18,7 @@ import ninebark.deploy.admin.cluster.LocalCluster;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ProcessRole;
 
-/** Runs the packaged {@code ninebark cluster} as a user does. */
+/** Runs the packaged {@code ninebark lab cluster} as a user does. */
 final class ClusterProcess implements AutoCloseable {
   private static final Pattern ENDPOINT = Pattern.compile("endpoint\\s+(http://\\S+)");
 
@@ -235,7 +235,7 @@ final class ClusterProcess implements AutoCloseable {
   String run(String command, String... arguments) throws IOException, InterruptedException {
     var line = new ArrayList<>(java);
     line.add(1, C1_ONLY);
-    line.addAll(List.of("cluster", command, "--dir", folder.toString()));
+    line.addAll(List.of("lab", "cluster", command, "--dir", folder.toString()));
     line.addAll(List.of(arguments));
     var builder = new ProcessBuilder(line);
     builder.environment().put("NINEBARK_ACCESS_KEY", StoreProcess.ACCESS_KEY);

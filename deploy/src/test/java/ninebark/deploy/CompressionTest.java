@@ -128,7 +128,7 @@ class CompressionTest {
     try (var store = TestStore.start(data, COMPRESSING);
         var s3 = store.client()) {
       verifyAll(s3);
-      assertThat(run(store, "reencode", "STANDARD")).isZero();
+      assertThat(run(store, "lifecycle", "reencode", "STANDARD")).isZero();
       // All objects but the random bytes, which are not compressible.
       Await.await(TIMEOUT, () -> store.pages().metric(REWRITTEN) >= 21_000_000);
       verifyAll(s3);
@@ -140,8 +140,8 @@ class CompressionTest {
       }
       put(s3, "new", Bodies.text(7, 1 << 20));
       verifyAll(s3);
-      assertThat(run(store, "reencode")).isZero();
-      assertThat(run(store, "classes")).isZero();
+      assertThat(run(store, "lifecycle", "reencode")).isZero();
+      assertThat(run(store, "lifecycle", "classes")).isZero();
       assertThat(run(store, "explain", "object", "s3://" + BUCKET + "/new")).isZero();
       moveAll(s3);
       verifyAll(s3);

@@ -63,7 +63,7 @@ class ConsistencyCheckIT {
           }) {
         assertThat(counts.get(none).asLong()).as(none).isZero();
       }
-      assertThat(Main.run("scrub", "status", "--admin", store.admin())).isZero();
+      assertThat(Main.run("disk", "scrub", "status", "--admin", store.admin())).isZero();
     }
   }
 
@@ -76,7 +76,8 @@ class ConsistencyCheckIT {
     Await.await(TIMEOUT, () -> status(store).has("finished"));
     var now = status(store);
     int before = now.get(now.hasNonNull("running") ? "running" : "finished").get("pass").asInt();
-    assertThat(Main.run("scrub", "start", "--admin", store.admin().getAuthority())).isZero();
+    assertThat(Main.run("disk", "scrub", "start", "--admin", store.admin().getAuthority()))
+        .isZero();
     Await.await(TIMEOUT, () -> status(store).get("finished").get("pass").asInt() > before);
     return status(store).get("finished").get("counts");
   }

@@ -288,7 +288,9 @@ class ConsoleTest {
 
   @Test
   void a_bucket_shows_the_destination_that_does_not_accept_its_events() throws Exception {
-    assertThat(Main.run("events", "add", "gone", "http://127.0.0.1:1", "--admin", store.admin()))
+    assertThat(
+            Main.run(
+                "bucket", "events", "add", "gone", "http://127.0.0.1:1", "--admin", store.admin()))
         .isZero();
     try (var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("uploads"));
@@ -529,7 +531,9 @@ class ConsoleTest {
 
   @Test
   void the_form_for_events_adds_and_changes_a_rule_and_leaves_the_others() throws Exception {
-    assertThat(Main.run("events", "add", "form", "http://127.0.0.1:1", "--admin", store.admin()))
+    assertThat(
+            Main.run(
+                "bucket", "events", "add", "form", "http://127.0.0.1:1", "--admin", store.admin()))
         .isZero();
     try (var s3 = store.client()) {
       s3.createBucket(r -> r.bucket("pictures"));

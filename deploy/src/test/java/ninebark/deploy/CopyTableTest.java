@@ -17,12 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import ninebark.deploy.admin.backup.ArchiveCommand;
-import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.backup.OfflineCommand;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.migrate.MigrateCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.deploy.setup.credentials.MetricsToken;
 import ninebark.gateway.client.AdminConnection;
 import ninebark.gateway.client.S3Client;
@@ -287,7 +285,7 @@ class CopyTableTest {
 
   private void reencode() throws Exception {
     first.restart(OTHER_SCHEME + "lifecycle: {transition-bytes-per-second: 1 MiB}");
-    CommandOutput.printed(0, "reencode", "STANDARD", "--admin", first.store.admin());
+    CommandOutput.printed(0, "lifecycle", "reencode", "STANDARD", "--admin", first.store.admin());
     first.restart(OTHER_SCHEME);
     Waiting.awaitAsserted(TIMEOUT, () -> assertThat(reencoding().toString()).contains("finished"));
     assertThat(reencoding().required("reencodedVersions").asLong()).isGreaterThan(10);
@@ -372,7 +370,8 @@ class CopyTableTest {
     first.restart(CLASSES);
     CommandOutput.printed(
         1,
-        "restore",
+        "bucket",
+        "rewind",
         "s3://" + BUCKET,
         "--at",
         moment,
@@ -380,7 +379,7 @@ class CopyTableTest {
         "--yes",
         "--data",
         "" + first.data);
-    assertAsDocumented("restore --at", before.current(), first.facts(BUCKET).current());
+    assertAsDocumented("bucket rewind", before.current(), first.facts(BUCKET).current());
   }
 
   @Test
@@ -390,7 +389,7 @@ class CopyTableTest {
     var url = provider.link.address() + "/backup";
     var key = folder.resolve("saved.key").toString();
     var versions = first.versions(BUCKET).create().write();
-    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    CommandOutput.printed(0, "keys", "root", "backup", key, "--data", "" + first.data);
     backUp(first.data, url);
     versions.change();
     first.restart(CLASSES);
@@ -408,7 +407,7 @@ class CopyTableTest {
     var files = folder.resolve("files");
     assertThat(
             CommandOutput.withExitCode(
-                new ArchiveCommand(BOTH_KEYS),
+                new OfflineCommand(BOTH_KEYS),
                 List.of("extract", "--from", url, "--key", key, "--to", "" + files)))
         .startsWith("1 ")
         .contains("SSE-C: not extracted");
@@ -450,7 +449,7 @@ class CopyTableTest {
     try (var cluster = new TestCluster(data, tls + CLASSES, TestStore.KEYS);
         var client = new S3Client(cluster.endpoint(), ROOT, Optional.empty())) {
       writeEachKind(cluster, client);
-      CommandOutput.printed(0, "keys", "backup", key, "--data", "" + data);
+      CommandOutput.printed(0, "keys", "root", "backup", key, "--data", "" + data);
       backUp(data, url);
       // Each kind moves to the new partition.
       var _ = cluster.split(BUCKET, ObjectKey.LOWEST);
@@ -471,7 +470,7 @@ class CopyTableTest {
     startFirst();
     var provider = new Site("provider", TestStore.FEW_DISKS);
     var key = folder.resolve("saved.key").toString();
-    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    CommandOutput.printed(0, "keys", "root", "backup", key, "--data", "" + first.data);
     transition(first.versions(BUCKET).create().write().change());
     // The rule takes the versions of STANDARD_IA too.
     var classes = List.of("GLACIER_IR", "GLACIER", "DEEP_ARCHIVE");
@@ -561,7 +560,7 @@ class CopyTableTest {
     var url = new Site("provider", TestStore.FEW_DISKS).link.address() + "/backup";
     var key = folder.resolve("saved.key").toString();
     first.versions(BUCKET).create().write().change();
-    CommandOutput.printed(0, "keys", "backup", key, "--data", "" + first.data);
+    CommandOutput.printed(0, "keys", "root", "backup", key, "--data", "" + first.data);
     backUp(first.data, url);
 
     var data = folder.resolve("cluster");

@@ -58,7 +58,7 @@ class CountedDrivesTest {
           .as("the key is only in the data folder")
           .contains("1.7 nines against", "copy the root key");
       CommandOutput.printed(
-          0, "keys", "backup", folder.resolve("key").toString(), "--data", data.toString());
+          0, "keys", "root", "backup", folder.resolve("key").toString(), "--data", data.toString());
       assertThat(nines(store)).as("without a delay").isGreaterThan(6);
     }
   }

@@ -337,7 +337,7 @@ class DamageMatrixTest {
     }
     int wanted = most + 1;
     int index = before.get("index").get("pass").asInt();
-    assertThat(Main.run("scrub", "start", "--admin", store.admin())).isZero();
+    assertThat(Main.run("disk", "scrub", "start", "--admin", store.admin())).isZero();
     Await.await(
         TIMEOUT,
         () -> {

@@ -77,7 +77,8 @@ class EncryptedDisksTest {
   private static void rotate(TestStore store, S3Client s3) throws Exception {
     var old = NAME + 3_000_000;
     assertThat(
-            CommandOutput.printed(0, "keys", "rotate", "--end-sessions", "--admin", store.admin()))
+            CommandOutput.printed(
+                0, "keys", "root", "rotate", "--end-sessions", "--admin", store.admin()))
         .contains("The root key is replaced", "under earlier root keys have ended");
     assertReadable(s3, old, 3_000_000);
     s3.putObject(r -> r.bucket(BUCKET).key(NAME + "new"), RequestBody.fromString(text(50_000)));

@@ -24,9 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.gateway.client.S3Client;
 import ninebark.gateway.http.message.Headers;
 import ninebark.storagenode.fixture.Pace;
@@ -167,7 +165,8 @@ class EnduranceIT {
   }
 
   private void startCopies(Path data, URI second) {
-    CommandOutput.printed(0, "keys", "backup", "" + folder.resolve("saved.key"), "--data=" + data);
+    CommandOutput.printed(
+        0, "keys", "root", "backup", "" + folder.resolve("saved.key"), "--data=" + data);
     CommandOutput.succeed(
         new ReplicateCommand(BOTH_KEYS),
         "start",

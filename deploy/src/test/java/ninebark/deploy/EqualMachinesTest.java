@@ -15,10 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.FirstMember;
 import ninebark.deploy.membership.JoinOptions;
@@ -156,7 +154,8 @@ class EqualMachinesTest {
         var atOther = other.client()) {
       machines.start("a", Map.of());
       var archives = other.endpoint() + "/archives/";
-      CommandOutput.printed(0, "keys", "backup", "" + folder.resolve("saved.key"), data("a"));
+      CommandOutput.printed(
+          0, "keys", "root", "backup", "" + folder.resolve("saved.key"), data("a"));
       try (var s3 = machines.client("a")) {
         s3.createBucket(r -> r.bucket("kept"));
       }

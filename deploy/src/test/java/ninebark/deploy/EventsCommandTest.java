@@ -55,12 +55,23 @@ class EventsCommandTest {
     try (var store = TestStore.start(folder.resolve("data"), "");
         var s3 = store.client()) {
       var admin = store.admin();
-      assertThat(printed(0, "events", "status", "--admin", admin)).contains("events add --help");
+      assertThat(printed(0, "bucket", "events", "status", "--admin", admin))
+          .contains("bucket events add --help");
       assertThat(
               printed(
-                  0, "events", "add", "thumbnails", url, "--secret-file", secret, "--admin", admin))
+                  0,
+                  "bucket",
+                  "events",
+                  "add",
+                  "thumbnails",
+                  url,
+                  "--secret-file",
+                  secret,
+                  "--admin",
+                  admin))
           .contains(ARN);
-      assertThat(printed(0, "events", "test", ARN, "--admin", admin)).contains("status 202");
+      assertThat(printed(0, "bucket", "events", "test", ARN, "--admin", admin))
+          .contains("status 202");
       assertThat(received).singleElement().asString().contains("s3:TestEvent");
 
       s3.createBucket(create -> create.bucket("photos"));
@@ -78,27 +89,31 @@ class EventsCommandTest {
         s3.putObject(put -> put.bucket("photos").key(key), RequestBody.fromString(key));
       }
       Await.await(TIMEOUT, () -> received.size() == 3);
-      assertThat(printed(0, "events", "status", "--admin", admin))
+      assertThat(printed(0, "bucket", "events", "status", "--admin", admin))
           .containsPattern(ARN + " +" + url + " +command")
           .containsPattern("photos +" + ARN + " +\\d+ +\\d+ s +ok");
 
       assertThat(
-              printed(0, "events", "replay", "photos", ARN, "--from", "1 h ago", "--admin", admin))
+              printed(
+                  0, "bucket", "events", "replay", "photos", ARN, "--from", "1 h ago", "--admin",
+                  admin))
           .contains("2 events sent");
       assertThat(received.subList(3, 5))
           .satisfiesExactly(
               first -> assertThat(first).contains("\"Key\":\"photos/a\""),
               second -> assertThat(second).contains("\"Key\":\"photos/b\""));
 
-      assertThat(Main.run("events", "remove", "unknown", "--admin", admin)).isEqualTo(1);
+      assertThat(Main.run("bucket", "events", "remove", "unknown", "--admin", admin)).isEqualTo(1);
       // The bucket still notifies it.
-      assertThat(Main.run("events", "remove", "thumbnails", "--admin", admin)).isEqualTo(1);
+      assertThat(Main.run("bucket", "events", "remove", "thumbnails", "--admin", admin))
+          .isEqualTo(1);
       s3.putBucketNotificationConfiguration(
           put -> put.bucket("photos").notificationConfiguration(none -> {}));
-      assertThat(printed(0, "events", "remove", "thumbnails", "--admin", admin))
+      assertThat(printed(0, "bucket", "events", "remove", "thumbnails", "--admin", admin))
           .contains("removed");
-      assertThat(Main.run("events", "test", ARN, "--admin", admin)).isEqualTo(1);
-      assertThat(Main.run("events", "add", "x", "ftp://a", "--admin", admin)).isEqualTo(2);
+      assertThat(Main.run("bucket", "events", "test", ARN, "--admin", admin)).isEqualTo(1);
+      assertThat(Main.run("bucket", "events", "add", "x", "ftp://a", "--admin", admin))
+          .isEqualTo(2);
     } finally {
       server.stop(0);
     }

@@ -44,4 +44,10 @@ class HelpTest {
     }
     command.getSubcommands().values().forEach(subcommand -> look(subcommand, cut));
   }
+
+  @Test
+  void the_commands_are_listed_under_headings() {
+    assertThat(Main.line(Main.COMMANDS).getUsageMessage(CommandLine.Help.Ansi.OFF))
+        .contains("\nRun a store:\n  server      Start the store", "\n  bench       Benchmark");
+  }
 }

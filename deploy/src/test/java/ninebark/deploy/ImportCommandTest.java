@@ -170,7 +170,7 @@ class ImportCommandTest {
       root.createBucket(r -> r.bucket("others"));
       assertThat(rights(store, root, "site")).isEmpty();
       var imported =
-          run("import", "iam", file, "--root-user", "minioadmin", "--admin", store.admin());
+          run("migrate", "iam", file, "--root-user", "minioadmin", "--admin", store.admin());
       assertThat(imported.exitCode).as(imported.text).isZero();
 
       assertThat(rights(store, root, "site"))
@@ -188,7 +188,7 @@ class ImportCommandTest {
     var file = archive(ARCHIVE).toString();
     try (var store = TestStore.start(folder.resolve("data"), "");
         var site = store.client("site", SECRET)) {
-      var dryRun = run("import", "iam", file, "--dry-run", "--admin", store.admin());
+      var dryRun = run("migrate", "iam", file, "--dry-run", "--admin", store.admin());
       assertThat(dryRun.exitCode).isZero();
       assertThat(dryRun.text)
           .contains("Nothing was changed.", "its user minioadmin is not in the archive")
@@ -210,9 +210,9 @@ class ImportCommandTest {
         var site = store.client("site", SECRET);
         var ann = store.client("ann b", SECRET)) {
       root.createBucket(r -> r.bucket("photos"));
-      assertThat(run("import", "iam", file, "--admin", store.admin()).exitCode).isZero();
+      assertThat(run("migrate", "iam", file, "--admin", store.admin()).exitCode).isZero();
       put(site, "photos");
-      var again = run("import", "iam", file, "--admin", store.admin());
+      var again = run("migrate", "iam", file, "--admin", store.admin());
       assertThat(again.exitCode).as(again.text).isZero();
       assertThat(again.text).contains("Unchanged, because they exist: ").doesNotContain("refused");
 
@@ -227,7 +227,7 @@ class ImportCommandTest {
           "user_mappings",
           "{\"new\": {\"policy\": \"readwrite\"}, \"wider\": {\"policy\": \"photos\"}}");
       archive(changed);
-      var partly = run("import", "iam", file, "--admin", store.admin());
+      var partly = run("migrate", "iam", file, "--admin", store.admin());
       assertThat(partly.exitCode).isEqualTo(1);
       assertThat(partly.text)
           .containsPattern("user +new +access keys new")
@@ -267,7 +267,7 @@ class ImportCommandTest {
     var file = archive(files).toString();
     try (var store = TestStore.start(folder.resolve("data"), "");
         var key = store.client("CONSOLEKEY", SECRET)) {
-      var imported = run("import", "iam", file, "--admin", store.admin());
+      var imported = run("migrate", "iam", file, "--admin", store.admin());
       assertThat(imported.exitCode).isEqualTo(1);
       assertThat(imported.text)
           .containsPattern("user +site +access keys site, CONSOLEKEY")
@@ -283,13 +283,13 @@ class ImportCommandTest {
   @Test
   void other_files_are_refused_without_their_content() throws Exception {
     var text = Files.writeString(folder.resolve("text"), SECRET);
-    assertThat(run("import", "iam", text.toString()).text).contains("expected an archive of 'mc");
+    assertThat(run("migrate", "iam", text.toString()).text).contains("expected an archive of 'mc");
     for (var users : List.of("SECRET", "[\"SECRET\"]", "{\"a\": \"SECRET\"}")) {
-      var refused = run("import", "iam", archive(Map.of("users", users)).toString());
+      var refused = run("migrate", "iam", archive(Map.of("users", users)).toString());
       assertThat(refused.exitCode).isEqualTo(1);
       assertThat(refused.text).contains("iam-assets/users.json: expected JSON as MinIO writes it");
     }
     var large = archive(Map.of("users", " ".repeat(9 << 20))).toString();
-    assertThat(run("import", "iam", large).text).contains("found more than 8 MiB");
+    assertThat(run("migrate", "iam", large).text).contains("found more than 8 MiB");
   }
 }

@@ -126,7 +126,7 @@ class KeyServiceTest {
               }
             });
         // A rotation saves the new version encrypted too.
-        assertThat(Main.run("keys", "rotate", "--admin", store.admin())).isZero();
+        assertThat(Main.run("keys", "root", "rotate", "--admin", store.admin())).isZero();
         assertThat(rootKey()).startsWith("encrypted ").hasLineCount(1);
       }
       assertThatThrownBy(() -> start("aws-kms", endpoint, other))

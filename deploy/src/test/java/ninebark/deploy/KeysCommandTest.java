@@ -33,11 +33,11 @@ class KeysCommandTest {
                     .ssekmsKeyId(key),
             RequestBody.fromString("x".repeat(1024)));
       }
-      assertThat(printed(1, "keys", "delete", key, "--admin", admin))
+      assertThat(printed(1, "keys", "kms", "delete", key, "--admin", admin))
           .containsPattern(key + " +- +enabled +2 +2.0 KiB");
       assertThat(s3.getObjectAsBytes(r -> r.bucket("papers").key("a")).asByteArray()).hasSize(1024);
 
-      assertThat(printed(0, "keys", "delete", key, "--days", "7", "--yes", "--admin", admin))
+      assertThat(printed(0, "keys", "kms", "delete", key, "--days", "7", "--yes", "--admin", admin))
           .contains("destroyed at");
       assertThatThrownBy(() -> s3.getObjectAsBytes(r -> r.bucket("papers").key("a")))
           .isInstanceOf(S3Exception.class)

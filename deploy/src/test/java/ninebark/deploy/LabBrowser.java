@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import ninebark.deploy.admin.durability.AvailabilityCommand;
 import ninebark.deploy.admin.durability.DurabilityCommand;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -92,7 +91,7 @@ record LabBrowser(BrowserPage page) implements AutoCloseable {
     var line = text("command") + more + " --json";
     var out = new StringWriter();
     int exitCode =
-        Main.line(List.of(DurabilityCommand.class, AvailabilityCommand.class))
+        Main.line(List.of(DurabilityCommand.class))
             .setOut(new PrintWriter(out))
             .setErr(new PrintWriter(out))
             .execute(line.substring("ninebark ".length()).split(" ", -1));

@@ -347,7 +347,7 @@ class LabPageTest {
     lab.go("view=nines&scheme=<img src=x>&colour=red&az=3&__proto__=1");
     assertThat(lab.text("errors"))
         .contains("scheme: found '<img src=x>'", "colour: unknown setting");
-    assertThat(lab.text("command")).isEqualTo("ninebark durability --scheme rs:6,2 --az 3");
+    assertThat(lab.text("command")).isEqualTo("ninebark durability --scheme rs:6,2 --azs 3");
   }
 
   @Test

@@ -95,7 +95,7 @@ class LauncherTest {
 
   @Test
   void only_long_commands_use_the_second_compiler() throws Exception {
-    for (var command : List.of("status", "--version", "server", "migrate", "cluster")) {
+    for (var command : List.of("status", "--version", "server", "migrate", "lab cluster")) {
       assertThat(launch(command).waitFor()).isZero();
       assertThat(Files.readString(folder.resolve("output")).contains("-XX:TieredStopAtLevel=1"))
           .as(command)
@@ -143,8 +143,10 @@ class LauncherTest {
       assertThat(java.toFile().setExecutable(true)).isTrue();
       Files.createFile(folder.resolve("ninebark.jar"));
     }
+    var line = new ArrayList<>(List.of(command.split(" ", -1)));
+    line.addFirst(Path.of("package/ninebark").toAbsolutePath().toString());
     var launcher =
-        new ProcessBuilder(Path.of("package/ninebark").toAbsolutePath().toString(), command)
+        new ProcessBuilder(line)
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("output").toFile());

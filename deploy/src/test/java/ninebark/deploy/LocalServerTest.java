@@ -32,10 +32,10 @@ class LocalServerTest {
           .contains("secret key");
       assertThat(printed(0, "user", "list", "--data", data)).contains("site");
       assertThat(printed(0, "account", "list", "--data", data)).contains("number");
-      assertThat(printed(0, "quota", "show", "--data", data)).contains("quota");
-      assertThat(printed(0, "doctor", "--data", data)).contains("upload in chunks");
+      assertThat(printed(0, "bucket", "quota", "show", "--data", data)).contains("quota");
+      assertThat(printed(0, "check", "proxy", "--data", data)).contains("upload in chunks");
       var copy = folder.resolve("copy").toString();
-      assertThat(printed(0, "keys", "backup", copy, "--data", data))
+      assertThat(printed(0, "keys", "root", "backup", copy, "--data", data))
           .contains(copy, "of the store in " + data);
 
       // The two addresses are easily confused.

@@ -300,7 +300,7 @@ class MoveFromMinioIT {
             MinioServer.SECRET_KEY),
         TIMEOUT);
     var command = StoreProcess.commandLine();
-    command.addAll(List.of("import", "iam", archive, "--admin", store.admin().getAuthority()));
+    command.addAll(List.of("migrate", "iam", archive, "--admin", store.admin().getAuthority()));
     Program.run(program(command, StoreProcess.ACCESS_KEY, StoreProcess.SECRET_KEY), TIMEOUT);
 
     var reader = AwsBasicCredentials.create("reader-key", "reader-secret-key");

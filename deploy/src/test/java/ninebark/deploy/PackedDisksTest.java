@@ -56,7 +56,7 @@ class PackedDisksTest {
               (store.pages().metric("ninebark_disk_written_bytes_total") - before)
                   / objects.bytes())
           .isBetween(1.4, 1.5);
-      assertThat(CommandOutput.printed(0, "classes", "--admin", store.admin()))
+      assertThat(CommandOutput.printed(0, "lifecycle", "classes", "--admin", store.admin()))
           .containsPattern("STANDARD +RS.10,4. .*x 1.4");
     }
   }

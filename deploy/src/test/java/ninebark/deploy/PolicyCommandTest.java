@@ -17,8 +17,8 @@ class PolicyCommandTest {
   private String check(int exitCode, String document, String... options) throws Exception {
     var file = Files.writeString(folder.resolve("policy.json"), document.replace('\'', '"'));
     var arguments = new String[options.length + 3];
-    arguments[0] = "policy";
-    arguments[1] = "check";
+    arguments[0] = "check";
+    arguments[1] = "policy";
     arguments[2] = file.toString();
     System.arraycopy(options, 0, arguments, 3, options.length);
     return printed(exitCode, arguments).replace(file + ": ", "");

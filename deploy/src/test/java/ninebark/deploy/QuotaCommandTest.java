@@ -23,10 +23,11 @@ class QuotaCommandTest {
       var admin = store.admin();
       s3.createBucket(r -> r.bucket("photos"));
       s3.putObject(r -> r.bucket("photos").key("a"), RequestBody.fromBytes(new byte[95_000]));
-      assertThat(printed(0, "quota", "show", "--admin", admin))
+      assertThat(printed(0, "bucket", "quota", "show", "--admin", admin))
           .contains("No bucket or account has a quota.\n");
 
-      assertThat(printed(0, "quota", "set", "photos", "--bytes", "100kB", "--admin", admin))
+      assertThat(
+              printed(0, "bucket", "quota", "set", "photos", "--bytes", "100kB", "--admin", admin))
           .containsPattern("bucket photos +92.8 KiB +97.7 KiB +1 +- +95 %");
       assertThatThrownBy(
               () ->
@@ -34,19 +35,32 @@ class QuotaCommandTest {
                       r -> r.bucket("photos").key("b"), RequestBody.fromString("x".repeat(6000))))
           .hasMessageContaining("quota of 100000 bytes");
       assertThat(printed(3, "status", "--admin", admin))
-          .contains("bucket photos uses 95 % of its quota", "'ninebark quota show'");
+          .contains("bucket photos uses 95 % of its quota", "'ninebark bucket quota show'");
       assertThat(store.pages().page("/metrics").body())
           .contains("ninebark_quota_used_ratio{name=\"photos\",scope=\"bucket\"} 0.95");
 
-      assertThat(printed(0, "quota", "remove", "photos", "--admin", admin)).contains("photos");
+      assertThat(printed(0, "bucket", "quota", "remove", "photos", "--admin", admin))
+          .contains("photos");
       s3.putObject(r -> r.bucket("photos").key("b"), RequestBody.fromBytes(new byte[6000]));
       var root = new AccountId(s3.listBuckets().owner().id()).number();
-      assertThat(printed(0, "quota", "set", "--account", root, "--objects", "2", "--admin", admin))
+      assertThat(
+              printed(
+                  0,
+                  "bucket",
+                  "quota",
+                  "set",
+                  "--account",
+                  root,
+                  "--objects",
+                  "2",
+                  "--admin",
+                  admin))
           .containsPattern("account " + root + " +98.6 KiB +- +2 +2 +100 %");
       assertThatThrownBy(
               () -> s3.putObject(r -> r.bucket("photos").key("c"), RequestBody.fromString("c")))
           .hasMessageContaining("account that owns the bucket has a quota of 2 objects");
-      assertThat(printed(0, "quota", "rate", "photos", "--requests", "1", "--admin", admin))
+      assertThat(
+              printed(0, "bucket", "quota", "rate", "photos", "--requests", "1", "--admin", admin))
           .containsPattern("bucket photos +1 +-");
       try (var impatient = store.clientWithoutRetries()) {
         assertThatThrownBy(
@@ -57,10 +71,12 @@ class QuotaCommandTest {
                 })
             .hasMessageContaining("reduce your request rate");
       }
-      assertThat(printed(0, "quota", "rate", "photos", "--admin", admin)).contains("No user");
+      assertThat(printed(0, "bucket", "quota", "rate", "photos", "--admin", admin))
+          .contains("No user");
 
-      assertThat(Main.run("quota", "set", "none", "--objects", "1", "--admin", admin)).isEqualTo(1);
-      assertThat(Main.run("quota", "set", "photos", "--admin", admin)).isEqualTo(2);
+      assertThat(Main.run("bucket", "quota", "set", "none", "--objects", "1", "--admin", admin))
+          .isEqualTo(1);
+      assertThat(Main.run("bucket", "quota", "set", "photos", "--admin", admin)).isEqualTo(2);
     }
   }
 }

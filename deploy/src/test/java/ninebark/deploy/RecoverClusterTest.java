@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Pace;
@@ -138,7 +137,9 @@ class RecoverClusterTest {
       assertThat(Main.run("index", "split", "kept/object-2", "--config", replica)).isZero();
       double before = copies();
       Await.await(TIMEOUT, () -> copies() >= before + 3);
-      assertThat(Main.run("keys", "rotate", "--admin", HostPort.format(gateway.adminAddress())))
+      assertThat(
+              Main.run(
+                  "keys", "root", "rotate", "--admin", HostPort.format(gateway.adminAddress())))
           .isZero();
       put(s3, 4, 8);
       var spared = "ninebark_stripes_compression_saved_bytes_total";
@@ -190,7 +191,7 @@ class RecoverClusterTest {
       found();
       try (var s3 = machines.client(GATEWAY)) {
         s3.createBucket(r -> r.bucket("kept"));
-        CommandOutput.printed(0, "keys", "backup", key, "--data", "" + tiers.data());
+        CommandOutput.printed(0, "keys", "root", "backup", key, "--data", "" + tiers.data());
         put(s3, "local", "STANDARD", 100_000);
         tiers.succeed("add", "COLD", "--to", cold);
         put(s3, "remote", "COLD", 100_000);

@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.user.UserCommand;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +47,7 @@ class RehearsalTest {
       }
       var _ = store.send("DELETE", "files/key-0", "", new byte[0]);
       store.succeed(new UserCommand(), "add", "anna", "--policy", "readonly");
-      store.succeed(new KeysCommand(), "backup", key);
+      store.succeed(new RootKeyCommand(), "backup", key);
       assertThat(backup(store, "start", "--to", provider.url("backup"), "--wait")).startsWith("0 ");
 
       // From here on, the store's own rounds cannot change the restore point either.

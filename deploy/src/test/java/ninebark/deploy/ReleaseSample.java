@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.storagenode.fixture.Waiting;
 
 /**

@@ -67,7 +67,7 @@ class ReleasedFormatsTest {
       var _ = store.reencode("STANDARD");
     }
     assertServerHas(contents);
-    CommandOutput.printed(0, "audit", "verify", "" + sample.file("server/audit"));
+    CommandOutput.printed(0, "check", "audit", "" + sample.file("server/audit"));
   }
 
   /** Formats that only later releases can read must wait for the end of the upgrade. */

@@ -17,9 +17,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.client.AdminClient;
-import ninebark.deploy.admin.restore.RestoreCommand;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.lifecycle.TierAdmin;
@@ -119,7 +117,10 @@ class RemoteTierTest {
     offloadToKnownTier(keys);
   }
 
-  /** Does not repeat 'tier add', which cancels a running round and leaves its packs as garbage. */
+  /**
+   * Does not repeat 'lifecycle tier add', which cancels a running round and leaves its packs as
+   * garbage.
+   */
   private void offloadToKnownTier(String... keys) throws Exception {
     Stream.of(keys).forEach(key -> put(key, "COLD"));
     tiers.await("waitingBytes", 0);
@@ -163,7 +164,7 @@ class RemoteTierTest {
 
   private String saveKey() {
     var file = folder.resolve("saved.key").toString();
-    CommandOutput.printed(0, "keys", "backup", file, "--data", "" + tiers.data());
+    CommandOutput.printed(0, "keys", "root", "backup", file, "--data", "" + tiers.data());
     return file;
   }
 
@@ -229,7 +230,7 @@ class RemoteTierTest {
   @Tag("split")
   void without_its_provider_a_tier_takes_uploads_and_refuses_only_remote_reads() throws Exception {
     offload("old");
-    assertThat(tiers.run("list")).startsWith("1 ").contains("keys backup");
+    assertThat(tiers.run("list")).startsWith("1 ").contains("keys root backup");
     var _ = saveKey();
     assertThat(CommandOutput.printed(0, "durability", "--live", "--admin", store.admin()))
         .contains("COLD: one copy, at the provider");
@@ -397,7 +398,7 @@ class RemoteTierTest {
     s3.createBucket(r -> r.bucket(BUCKET));
     offload("old key");
     var _ = saveKey();
-    CommandOutput.printed(0, "keys", "rotate", "--data", "" + tiers.data());
+    CommandOutput.printed(0, "keys", "root", "rotate", "--data", "" + tiers.data());
     offload("new key");
     stop();
     start("first", YAML);
@@ -411,7 +412,7 @@ class RemoteTierTest {
   void after_a_rotation_a_download_trusts_only_the_digest_in_the_index() throws Exception {
     offload("key");
     var _ = saveKey();
-    CommandOutput.printed(0, "keys", "rotate", "--data", "" + tiers.data());
+    CommandOutput.printed(0, "keys", "root", "rotate", "--data", "" + tiers.data());
     var range = GetObjectRequest.builder().bucket(BUCKET).key("key").range("bytes=5-14").build();
     assertThat(s3.getObjectAsBytes(range).asByteArray())
         .isEqualTo(Arrays.copyOfRange(content("key"), 5, 15));

@@ -580,7 +580,7 @@ class ReplicationTest {
 
   private static void declare(TestStore store, HttpServer receiver) {
     var url = "http://127.0.0.1:" + receiver.getAddress().getPort();
-    assertThat(Main.run("events", "add", "hook", url, "--admin", store.admin())).isZero();
+    assertThat(Main.run("bucket", "events", "add", "hook", url, "--admin", store.admin())).isZero();
   }
 
   private void notifyOf(String events) {
@@ -756,9 +756,9 @@ class ReplicationTest {
     Await.await(TIMEOUT, () -> anonymousRead(second, "old") == 403);
 
     var account = source.getBucketAcl(r -> r.bucket(BUCKET)).owner().id();
-    String[] quota = {"quota", "set", "--account", account, "--objects", "2", "--admin"};
+    String[] quota = {"bucket", "quota", "set", "--account", account, "--objects", "2", "--admin"};
     CommandOutput.printed(0, with(quota, first.admin()));
-    String[] show = {"quota", "show", "--admin"};
+    String[] show = {"bucket", "quota", "show", "--admin"};
     Await.await(
         TIMEOUT, () -> CommandOutput.printed(0, with(show, second.admin())).contains("account"));
   }
@@ -858,7 +858,9 @@ class ReplicationTest {
     Waiting.awaitNextMillisecond();
     put(target, "key", "bad");
     var data = folder.resolve("second").toString();
-    String[] restore = {"restore", "s3://" + BUCKET, "--at", moment, "--yes", "--data", data};
+    String[] restore = {
+      "bucket", "rewind", "s3://" + BUCKET, "--at", moment, "--yes", "--data", data
+    };
     assertThat(CommandOutput.printed(0, restore)).contains("1 object (4 B) restored");
     assertThat(CommandOutput.printed(0, restore)).contains("Nothing to restore");
   }

@@ -30,8 +30,7 @@ import ninebark.deploy.ModelledStore.Facts;
 import ninebark.deploy.ProviderAttacks.Harm;
 import ninebark.deploy.RestoreModel.Outcome;
 import ninebark.deploy.RestoreModel.State;
-import ninebark.deploy.admin.backup.ArchiveCommand;
-import ninebark.deploy.admin.backup.BackupCommand;
+import ninebark.deploy.admin.backup.OfflineCommand;
 import ninebark.deploy.admin.clock.ClockCommand;
 import ninebark.deploy.admin.tier.TierCommand;
 import ninebark.deploy.admin.user.UserCommand;
@@ -51,7 +50,9 @@ import ninebark.storagenode.fixture.Waiting;
 final class RestoreHistory implements AutoCloseable {
   private static final int STEP_COUNT = 45;
 
-  /** Attacks that are tried with {@code archive extract}, which is cheaper than a new store. */
+  /**
+   * Attacks that are tried with {@code backup offline extract}, which is cheaper than a new store.
+   */
   private static final int PROBE_COUNT = 8;
 
   private static final Duration KEEP = Duration.ofHours(6);
@@ -465,12 +466,12 @@ final class RestoreHistory implements AutoCloseable {
 
   private void saveKey() {
     savedKeys.add(folder.resolve("root-" + savedKeys.size() + ".key"));
-    store.succeed(new KeysCommand(), "backup", "" + savedKeys.getLast());
+    store.succeed(new RootKeyCommand(), "backup", "" + savedKeys.getLast());
   }
 
   private void rotate() throws Exception {
     log.add("rotate the root key");
-    store.succeed(new KeysCommand(), "rotate");
+    store.succeed(new RootKeyCommand(), "rotate");
     saveKey();
     put();
     observe(OptionalInt.empty());
@@ -678,7 +679,7 @@ final class RestoreHistory implements AutoCloseable {
         readBackup(
             options ->
                 CommandOutput.withExitCode(
-                    new ArchiveCommand(PROVIDER_KEY),
+                    new OfflineCommand(PROVIDER_KEY),
                     Stream.concat(start.stream(), options.stream()).toList()),
             point,
             harms);

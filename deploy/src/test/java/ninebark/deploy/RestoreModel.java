@@ -56,7 +56,9 @@ final class RestoreModel {
       return byName.getOrDefault(name, List.of());
     }
 
-    /** Returns only the bodies of the current objects, which {@code archive extract} writes. */
+    /**
+     * Returns only the bodies of the current objects, which {@code backup offline extract} writes.
+     */
     State asFiles() {
       var files = new TreeMap<String, List<Version>>();
       byName.forEach(

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.BackupCommand;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
 import ninebark.gateway.client.S3Client;
 import ninebark.metadata.ClosedGroups;
@@ -60,8 +59,8 @@ record SampleWriter(ReleaseSample sample) {
           requests.sendAll(
               Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(9_000)));
       var _ = store.reencode("STANDARD");
-      CommandOutput.printed(0, "keys", "rotate", data);
-      CommandOutput.printed(0, "keys", "backup", "" + sample.file("saved.key"), data);
+      CommandOutput.printed(0, "keys", "root", "rotate", data);
+      CommandOutput.printed(0, "keys", "root", "backup", "" + sample.file("saved.key"), data);
       contents = fill(store.endpoint(), data);
       removeReplicatedVersion(requests, data);
       var tiers = new StoreTiers(sample.file("server"), BOTH_KEYS);
@@ -192,12 +191,13 @@ record SampleWriter(ReleaseSample sample) {
             .split("\n\n", 2);
     var _ = requests.sendAll(script[0].lines());
     // Any change of the cluster map, which has rows of its own.
-    CommandOutput.printed(0, "rebalance", "start", data);
-    CommandOutput.printed(0, "quota", "set", "plain", "--bytes=1GiB", data);
-    CommandOutput.printed(0, "quota", "set", "--account=" + account, "--bytes=1TiB", data);
-    CommandOutput.printed(0, "quota", "rate", "plain", "--requests=10000", data);
-    CommandOutput.printed(0, "events", "add", "stored", "http://127.0.0.1:1/", data);
-    CommandOutput.printed(0, "import", "iam", "src/test/resources/minio/iam-info.zip", data);
+    CommandOutput.printed(0, "disk", "rebalance", "start", data);
+    CommandOutput.printed(0, "bucket", "quota", "set", "plain", "--bytes=1GiB", data);
+    CommandOutput.printed(
+        0, "bucket", "quota", "set", "--account=" + account, "--bytes=1TiB", data);
+    CommandOutput.printed(0, "bucket", "quota", "rate", "plain", "--requests=10000", data);
+    CommandOutput.printed(0, "bucket", "events", "add", "stored", "http://127.0.0.1:1/", data);
+    CommandOutput.printed(0, "migrate", "iam", "src/test/resources/minio/iam-info.zip", data);
 
     var upload = "/plain/open?uploadId=" + requests.field("UploadId", "POST /plain/open?uploads=");
     var _ = requests.sendAll(Stream.of("PUT " + upload + "&partNumber=1 " + SampleContents.PART));

@@ -238,13 +238,13 @@ class ScrubIT {
   void the_command_pauses_resumes_and_tells() throws Exception {
     try (var store = StoreProcess.start(folder.resolve("data"), StoreProcess.Options.PLAIN)) {
       var admin = store.admin().getAuthority();
-      assertThat(Main.run("scrub", "status", "--admin", admin)).isZero();
-      assertThat(Main.run("scrub", "pause", "--admin", admin)).isZero();
+      assertThat(Main.run("disk", "scrub", "status", "--admin", admin)).isZero();
+      assertThat(Main.run("disk", "scrub", "pause", "--admin", admin)).isZero();
       assertThat(status(store).has("pausedUntil")).isTrue();
-      assertThat(Main.run("scrub", "--admin", admin, "resume", "--json")).isZero();
+      assertThat(Main.run("disk", "scrub", "resume", "--admin", admin, "--json")).isZero();
       assertThat(status(store).has("pausedUntil")).isFalse();
-      assertThat(Main.run("scrub", "start", "--admin", "127.0.0.1:1")).isEqualTo(1);
-      assertThat(Main.run("scrub", "dance")).isEqualTo(2);
+      assertThat(Main.run("disk", "scrub", "start", "--admin", "127.0.0.1:1")).isEqualTo(1);
+      assertThat(Main.run("disk", "scrub", "dance")).isEqualTo(2);
       assertThat(store.stop()).isZero();
     }
   }
@@ -255,7 +255,8 @@ class ScrubIT {
     for (var disk : status(store).get("disks")) {
       most = Math.max(most, disk.get("pass").asInt());
     }
-    assertThat(Main.run("scrub", "start", "--admin", store.admin().getAuthority())).isZero();
+    assertThat(Main.run("disk", "scrub", "start", "--admin", store.admin().getAuthority()))
+        .isZero();
     return most + 1;
   }
 

@@ -132,13 +132,18 @@ class SecretFilesTest {
       assertThat(ReplaceDiskIT.replace(owner.pages(), drives.getFirst()))
           .endsWith("You may replace the next one.");
       assertThat(DiskFolders.MEMBERSHIP.find(drives.subList(0, 1))).isPresent();
-      CommandOutput.printed(0, "keys", "rotate", "--data=" + folder.resolve("a"));
+      CommandOutput.printed(0, "keys", "root", "rotate", "--data=" + folder.resolve("a"));
       assertThat(owner.awaitOk()).contains("any one machine may fail");
       var key = Files.readString(folder.resolve("a/root.key"));
       assertThat(DiskFolders.ROOT_KEY.find(drives.subList(0, 1))).contains(key);
       Owner.upload(machines.client("a"), "last");
       CommandOutput.printed(
-          0, "keys", "backup", "" + folder.resolve("saved"), "--data=" + folder.resolve("b"));
+          0,
+          "keys",
+          "root",
+          "backup",
+          "" + folder.resolve("saved"),
+          "--data=" + folder.resolve("b"));
       Await.await(Owner.TIMEOUT, () -> !owner.awaitOk().contains(NO_COPY));
 
       machines.stop("c");

@@ -77,7 +77,9 @@ class SplitIndexTest {
   private String[] watch() {
     var data = folder.resolve("gateway-1").toString();
     var position = folder.resolve("position").toString();
-    return new String[] {"watch", "s3://" + BUCKET, "--data", data, "--position", position};
+    return new String[] {
+      "bucket", "watch", "s3://" + BUCKET, "--data", data, "--position", position
+    };
   }
 
   private static String line(String event, String size, String key) {

@@ -20,9 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import ninebark.deploy.admin.backup.ArchiveCommand;
-import ninebark.deploy.admin.backup.BackupCommand;
-import ninebark.deploy.admin.restore.RestoreCommand;
+import ninebark.deploy.admin.backup.OfflineCommand;
 import ninebark.deploy.admin.status.StatusCommand;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
@@ -125,7 +123,7 @@ class StoreRecoveryTest {
 
   private String saveKey() {
     var file = folder.resolve("saved.key").toString();
-    CommandOutput.printed(0, "keys", "backup", file, "--data", "" + tiers.data());
+    CommandOutput.printed(0, "keys", "root", "backup", file, "--data", "" + tiers.data());
     return file;
   }
 
@@ -339,7 +337,7 @@ class StoreRecoveryTest {
     try (var receiver = new EventReceiver()) {
       start("live", SHORT_DAYS);
       CommandOutput.printed(
-          0, "events", "add", "hook", receiver.url(), "--data", "" + tiers.data());
+          0, "bucket", "events", "add", "hook", receiver.url(), "--data", "" + tiers.data());
       s3.createBucket(r -> r.bucket("other"));
       subscribe("files");
       subscribe("other");
@@ -355,7 +353,7 @@ class StoreRecoveryTest {
       assertThat(receiver.text()).doesNotContain("uploaded");
       assertThat(
               CommandOutput.withExitCode(
-                  new ArchiveCommand(TestStore.BOTH_KEYS),
+                  new OfflineCommand(TestStore.BOTH_KEYS),
                   List.of("list", "--from", backup, "--key", key)))
           .contains("marker")
           .doesNotContain("uploaded");

@@ -13,7 +13,7 @@ import ninebark.storagenode.fixture.Waiting;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Runs {@code ninebark tier} for the store in a data folder.
+ * Runs {@code ninebark lifecycle tier} for the store in a data folder.
  *
  * @param environment has the provider's access key
  */

@@ -195,7 +195,7 @@ public final class TestStore implements AutoCloseable {
   JsonNode reencode(String storageClass) throws Exception {
     Waiting.awaitNextMillisecond();
     var admin = new AdminClient(URI.create("http://" + admin()), Optional.empty(), () -> ROOT);
-    CommandOutput.printed(0, "reencode", storageClass, "--admin", admin());
+    CommandOutput.printed(0, "lifecycle", "reencode", storageClass, "--admin", admin());
     Callable<JsonNode> progress =
         () ->
             JsonMapper.shared()

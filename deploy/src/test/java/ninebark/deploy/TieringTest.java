@@ -113,9 +113,10 @@ class TieringTest {
       assertThat(get(s3, "large")).isEqualTo(bytes);
       assertThat(get(s3, "small")).as("small objects are never moved").isEqualTo(small);
       Await.await(TIMEOUT, () -> moves(store) > before);
-      assertThat(Main.run("classes", "--admin", store.admin())).isZero();
-      assertThat(Main.run("reencode", "STANDARD_IA", "--admin", store.admin())).isZero();
-      assertThat(Main.run("reencode", "NONE", "--admin", store.admin())).isEqualTo(1);
+      assertThat(Main.run("lifecycle", "classes", "--admin", store.admin())).isZero();
+      assertThat(Main.run("lifecycle", "reencode", "STANDARD_IA", "--admin", store.admin()))
+          .isZero();
+      assertThat(Main.run("lifecycle", "reencode", "NONE", "--admin", store.admin())).isEqualTo(1);
     }
     Plaintext.assertNone(folder);
   }

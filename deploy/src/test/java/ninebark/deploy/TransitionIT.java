@@ -128,7 +128,8 @@ class TransitionIT {
       }
       assertThat(s3.headObject(r -> r.bucket("tiers").key("cool/10")).tagCount()).isEqualTo(1);
       archive(s3);
-      assertThat(Main.run("classes", "--admin", store.admin().getAuthority())).isZero();
+      assertThat(Main.run("lifecycle", "classes", "--admin", store.admin().getAuthority()))
+          .isZero();
       assertThat(
               Main.run(
                   "lifecycle",

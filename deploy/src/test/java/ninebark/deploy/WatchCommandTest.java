@@ -28,7 +28,13 @@ class WatchCommandTest {
       s3.createBucket(r -> r.bucket("photos"));
       var command =
           new String[] {
-            "watch", "s3://photos/in/", "--data", data.toString(), "--position", position.toString()
+            "bucket",
+            "watch",
+            "s3://photos/in/",
+            "--data",
+            data.toString(),
+            "--position",
+            position.toString()
           };
       assertThat(
               printedUntil(
@@ -47,7 +53,7 @@ class WatchCommandTest {
       command[command.length - 1] = folder.resolve("missing/position").toString();
       assertThat(Main.run(command)).isEqualTo(1);
     }
-    assertThat(Main.run("watch", "photos")).isEqualTo(2);
+    assertThat(Main.run("bucket", "watch", "photos")).isEqualTo(2);
   }
 
   /** An action that changes something. */

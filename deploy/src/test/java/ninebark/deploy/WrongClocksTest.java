@@ -60,11 +60,11 @@ class WrongClocksTest {
       var date = Map.of("date", Instant.now().plus(YEAR).toString());
       assertThatThrownBy(() -> remote.command("/clock/confirm", date))
           .hasMessageContaining("no access key may do this");
-      assertThat(CommandOutput.printed(1, "clock", "confirm", data()))
+      assertThat(CommandOutput.printed(1, "node", "clock", "confirm", data()))
           .contains("Nothing was changed");
       assertProtected(s3, locked);
 
-      assertThat(CommandOutput.printed(0, "clock", "confirm", "--yes", data()))
+      assertThat(CommandOutput.printed(0, "node", "clock", "confirm", "--yes", data()))
           .contains("agrees with the clock");
       Waiting.await(TIMEOUT, () -> keys(s3).isEmpty());
       delete(s3, locked);
@@ -84,7 +84,7 @@ class WrongClocksTest {
       var locked = fill(s3);
       error = Duration.ZERO;
       awaitFinding(store.pages(), "ahead of the store's time");
-      CommandOutput.printed(0, "clock", "confirm", "--yes", data());
+      CommandOutput.printed(0, "node", "clock", "confirm", "--yes", data());
       assertProtected(s3, locked);
       assertRulesWork(s3);
     }

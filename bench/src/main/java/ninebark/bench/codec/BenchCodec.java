@@ -202,7 +202,7 @@ public final class BenchCodec implements Callable<Integer> {
   private Optional<Integer> patterns = Optional.empty();
 
   @Option(
-      names = "--az",
+      names = "--azs",
       paramLabel = "COUNT",
       description = "AZs, for the repair traffic between them. Default: ${DEFAULT-VALUE}.")
   private int azCount = 3;
@@ -266,7 +266,7 @@ public final class BenchCodec implements Callable<Integer> {
     require("--forks", forks, 1, 1000);
     require("--iterations", iterations, 2, 10_000);
     patterns.ifPresent(count -> require("--patterns", count, 1, 1_000_000));
-    require("--az", azCount, 1, Shape.MAX_SHARDS);
+    require("--azs", azCount, 1, Shape.MAX_SHARDS);
     require("--time in ms", time.toMillis(), 1, Duration.ofHours(1).toMillis());
     require("--warmup in s", warmUp.toSeconds(), 0, Duration.ofHours(1).toSeconds());
     require("--timeout in s", timeout.toSeconds(), 1, Duration.ofDays(1).toSeconds());
@@ -439,7 +439,7 @@ public final class BenchCodec implements Callable<Integer> {
     option.accept("--warmup", List.of(warmUp.toMillis() + "ms"));
     option.accept("--timeout", List.of(timeout.toSeconds() + "s"));
     patterns.ifPresent(count -> option.accept("--patterns", List.of(count)));
-    option.accept("--az", List.of(azCount));
+    option.accept("--azs", List.of(azCount));
     option.accept("--seed", List.of(seed));
     return words.stream()
         .map(it -> it.matches("[\\w,:+=./-]+") ? it : "'" + it.replace("'", "'\\''") + "'")

@@ -21,7 +21,7 @@ public final class AmbiguousRestorePointException extends IOException {
   AmbiguousRestorePointException(String reason, List<Candidate> candidates) {
     super(
         reason
-            + ". Choose one of the restore points above with --restore-point. If yours is not among them, 'ninebark archive restore-points' lists all");
+            + ". Choose one of the restore points above with --restore-point. If yours is not among them, 'ninebark backup offline restore-points' lists all");
     this.reason = reason;
     this.candidates = List.copyOf(candidates);
   }

@@ -47,7 +47,7 @@ public record RestorePointId(Instant time, String digest) {
 
   private static IllegalArgumentException malformed(String text) {
     return new IllegalArgumentException(
-        "found '%s', expected TIME/DIGEST as 'ninebark archive restore-points' shows it. To choose by a time alone, use --at"
+        "found '%s', expected TIME/DIGEST as 'ninebark backup offline restore-points' shows it. To choose by a time alone, use --at"
             .formatted(text));
   }
 

@@ -358,7 +358,7 @@ public final class RestorePointSearch {
           whyNothingFits(listing)
               + (listing.entries().values().stream()
                       .anyMatch(entry -> entry.keyVersion() < archive.cipher().newestVersion())
-                  ? ". A replaced root key may have forged what was found; 'ninebark archive restore-points' lists all"
+                  ? ". A replaced root key may have forged what was found; 'ninebark backup offline restore-points' lists all"
                   : ""));
     }
     var live = live();

@@ -175,7 +175,7 @@ public final class ArchiveFiles {
             .orElseThrow(
                 () ->
                     new IOException(
-                        "only its client has its key (SSE-C); 'ninebark restore' brings it back"));
+                        "only its client has its key (SSE-C); 'ninebark backup restore' brings it back"));
     return archive
         .cipher()
         .with(

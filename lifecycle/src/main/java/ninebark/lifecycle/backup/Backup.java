@@ -165,7 +165,7 @@ public final class Backup implements Worker.Owner, AutoCloseable {
     }
     if (!state.isRootKeySaved(isRootKeySaved)) {
       throw new IOException(
-          "the backup cannot be read without the root key: first run 'ninebark keys backup FILE', and keep that file elsewhere");
+          "the backup cannot be read without the root key: first run 'ninebark keys root backup FILE', and keep that file elsewhere");
     }
     var other =
         state.plan().map(plan -> plan.access().url()).filter(url -> !url.equals(access.url()));

@@ -160,7 +160,8 @@ public record BackupStatus(
     }
     if (!isRootKeySaved) {
       problems.add(
-          new Problem("needs a newer root key than the saved one", "ninebark keys backup FILE"));
+          new Problem(
+              "needs a newer root key than the saved one", "ninebark keys root backup FILE"));
     }
     return new BackupStatus(
         plan.access().url(),

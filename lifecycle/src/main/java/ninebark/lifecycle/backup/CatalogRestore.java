@@ -75,7 +75,7 @@ final class CatalogRestore {
       case DELETED_LATER -> transcript.note("bucket %s: was deleted later".formatted(name));
       case NOT_IN_NEWER_BACKUP ->
           transcript.problem(
-              "bucket %1$s: not restored, because the backup is newer than the tier and lacks it. If it was not deleted: ninebark restore s3://%1$s --from %2$s --tier %3$s. Then, or if it was: ninebark tier resume %3$s"
+              "bucket %1$s: not restored, because the backup is newer than the tier and lacks it. If it was not deleted: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Then, or if it was: ninebark lifecycle tier resume %3$s"
                   .formatted(name, request.from(), request.tier().orElseThrow()));
       case NOT_IN_LIVE_STORE ->
           transcript.problem(request.describeOnlyInTier("bucket " + name, " s3://" + name));

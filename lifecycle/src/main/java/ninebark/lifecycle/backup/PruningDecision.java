@@ -38,7 +38,8 @@ record PruningDecision(Set<Obstacle> obstacles) {
   List<String> notes() {
     var notes = new ArrayList<String>();
     if (obstacles.contains(Obstacle.ROOT_KEY_NOT_SAVED)) {
-      notes.add("Nothing is pruned until the new root key is saved: ninebark keys backup FILE");
+      notes.add(
+          "Nothing is pruned until the new root key is saved: ninebark keys root backup FILE");
     }
     if (obstacles.contains(Obstacle.HOLD)) {
       notes.add("Nothing is pruned during the hold after a restore: ninebark recover resume");

@@ -43,7 +43,7 @@ public record RestoreRequest(
    * @param argument limits a restore to it, after a space; empty for the whole store
    */
   String describeOnlyInTier(String name, String argument) {
-    return "%1$s: is only in the tier, and is not restored. If you need it: ninebark restore%2$s --from %3$s --tier %4$s. Then, or if you had deleted it: ninebark tier resume %4$s"
+    return "%1$s: is only in the tier, and is not restored. If you need it: ninebark backup restore%2$s --from %3$s --tier %4$s. Then, or if you had deleted it: ninebark lifecycle tier resume %4$s"
         .formatted(name, argument, from, tier.orElseThrow());
   }
 

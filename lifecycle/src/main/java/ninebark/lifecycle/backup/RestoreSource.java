@@ -167,7 +167,7 @@ final class RestoreSource {
     }
     target.identities().adoptRootKey(savedKey);
     transcript.note(
-        "This store's root key now includes the saved one. Save it: ninebark keys backup FILE");
+        "This store's root key now includes the saved one. Save it: ninebark keys root backup FILE");
   }
 
   void takeOver(String tier, Manifest manifest) throws IOException {
@@ -184,7 +184,7 @@ final class RestoreSource {
     } else if (!hasNotedMissingOptions) {
       hasNotedMissingOptions = true;
       transcript.note(
-          "tier %s: its catalog does not show its --storage-class, --minimum-age and --price. If it had any, set them with 'ninebark tier add'"
+          "tier %s: its catalog does not show its --storage-class, --minimum-age and --price. If it had any, set them with 'ninebark lifecycle tier add'"
               .formatted(tier));
     }
   }

@@ -207,7 +207,8 @@ final class StoreRestore {
       transcript.note("The data of the tier " + tier + " stays at its provider.");
       if (!copies.verifies()) {
         transcript.note(
-            "It was not read. To verify it: ninebark tier check %s --all".formatted(tier));
+            "It was not read. To verify it: ninebark lifecycle tier check %s --all"
+                .formatted(tier));
       }
     }
   }
@@ -292,7 +293,7 @@ final class StoreRestore {
     other.ifPresent(
         id ->
             transcript.problem(
-                "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark restore --from %4$s --tier %1$s --take-over. If it is from an earlier store: ninebark tier resume %1$s"
+                "tier %1$s: its catalog of %2$s is not restored, because the store of the backup (%3$s) did not write it. If it is from a later store: ninebark backup restore --from %4$s --tier %1$s --take-over. If it is from an earlier store: ninebark lifecycle tier resume %1$s"
                     .formatted(request.tier().orElseThrow(), ofTier.time(), id, request.from())));
     return other.isPresent();
   }

@@ -121,7 +121,7 @@ final class VersionRestore {
                     Amounts.count(supersededCount, "other was replaced", "others were replaced"))
             : "")
         + (presentCount > 0 && !overwrites
-            ? " The data that was here already was not checked; 'ninebark restore --overwrite' replaces it if it is unreadable."
+            ? " The data that was here already was not checked; 'ninebark backup restore --overwrite' replaces it if it is unreadable."
             : "");
   }
 
@@ -174,7 +174,7 @@ final class VersionRestore {
             .formatted(bucket.name(), Amounts.count(restoredCount - before, "version")));
     if (coveredCount > 0 && order.origin().isEmpty()) {
       transcript.note(
-          "  %s newer versions here. To undo those: ninebark restore s3://%s --at TIME"
+          "  %s newer versions here. To undo those: ninebark bucket rewind s3://%s --at TIME"
               .formatted(Amounts.count(coveredCount, "key has", "keys have"), bucket.name()));
     }
     return restoredCount - before;

@@ -89,7 +89,7 @@ record FolderClaim(UUID store, String tier, int epoch) {
       return;
     }
     throw new IOException(
-        "another store has taken over %s, and may delete there. To keep the data here: ninebark tier drain %s"
+        "another store has taken over %s, and may delete there. To keep the data here: ninebark lifecycle tier drain %s"
             .formatted(tier.access(), tier.name()));
   }
 }

@@ -131,11 +131,11 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
   private static void requireRoom(List<Tier> all) throws IOException {
     require(
         all.size() < MAX_TIERS,
-        "found " + MAX_TIERS + " tiers, which is the limit; see 'ninebark tier remove'");
+        "found " + MAX_TIERS + " tiers, which is the limit; see 'ninebark lifecycle tier remove'");
   }
 
   private static String changedMeanwhile(String name) {
-    return "tier %s: another command has changed it meanwhile; see 'ninebark tier list', and try again"
+    return "tier %s: another command has changed it meanwhile; see 'ninebark lifecycle tier list', and try again"
         .formatted(name);
   }
 
@@ -173,7 +173,7 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
         tier.stage() != Tier.Stage.REMOVING,
         "tier "
             + tier.name()
-            + ": is being removed; see 'ninebark tier list'. To end that at once: ninebark tier remove "
+            + ": is being removed; see 'ninebark lifecycle tier list'. To end that at once: ninebark lifecycle tier remove "
             + tier.name()
             + " --keep-folder");
     return tier;
@@ -307,7 +307,7 @@ public record TierCommands(Tiers tiers, UUID store, String localKeyId)
     long bytes = TierUsage.count(tiers.index, List.of(name)).get(name).remoteBytes();
     require(
         bytes == 0,
-        "tier %s: has the only copy of %s. Delete those objects, or run 'ninebark tier drain %s'"
+        "tier %s: has the only copy of %s. Delete those objects, or run 'ninebark lifecycle tier drain %s'"
             .formatted(name, Amounts.bytes(bytes), name));
     tiers.update(
         stored -> {

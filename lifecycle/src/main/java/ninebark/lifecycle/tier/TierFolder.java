@@ -136,7 +136,7 @@ final class TierFolder implements AutoCloseable {
   void requireClaim() throws IOException {
     if (!hasClaim()) {
       throw new IOException(
-          "%s: the ownership record in claims/ is missing or corrupt. To find lost data: ninebark tier check %s"
+          "%s: the ownership record in claims/ is missing or corrupt. To find lost data: ninebark lifecycle tier check %s"
               .formatted(tier.access(), tier.name()));
     }
   }
@@ -219,7 +219,7 @@ final class TierFolder implements AutoCloseable {
       backup.leaveIfBehind(tiers.clock.instant());
       if (setup.mayWrite() && pause()) {
         LOG.warn(
-            "tier {}: is newer than the index, and is paused; see 'ninebark tier list'",
+            "tier {}: is newer than the index, and is paused; see 'ninebark lifecycle tier list'",
             tier.name());
       }
     }
@@ -411,7 +411,7 @@ final class TierFolder implements AutoCloseable {
     boolean mayDelete = mayUseFolder();
     if (mayDelete && !provider.delete(object)) {
       throw new IOException(
-          "%s: may not be deleted. To leave it: ninebark tier remove %s --keep-folder"
+          "%s: may not be deleted. To leave it: ninebark lifecycle tier remove %s --keep-folder"
               .formatted(object.name(), tier.name()));
     }
     return mayDelete;

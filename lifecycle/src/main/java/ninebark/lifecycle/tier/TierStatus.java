@@ -63,25 +63,25 @@ public record TierStatus(
           "is paused until the recovery of this store is finished; see 'ninebark recover preview'");
     } else if (tier.stage() == Tier.Stage.ACTIVE && tier.isPaused()) {
       problems.add(
-          "is paused, because it may have versions that this store lacks. To add them, run 'ninebark recover store --tier %2$s=%1$s', and then 'ninebark recover resume'. To discard them, for example after a recovery with --at, run 'ninebark tier resume %2$s'"
+          "is paused, because it may have versions that this store lacks. To add them, run 'ninebark recover store --tier %2$s=%1$s', and then 'ninebark recover resume'. To discard them, for example after a recovery with --at, run 'ninebark lifecycle tier resume %2$s'"
               .formatted(tier.access(), tier.name()));
     }
     if (!isRootKeySaved) {
       problems.add(
-          "needs the newest root key, which is not saved; nothing is pruned until you run 'ninebark keys backup FILE'");
+          "needs the newest root key, which is not saved; nothing is pruned until you run 'ninebark keys root backup FILE'");
     }
     var complete = progress.completeUntil().filter(tier.changed()::isBefore).orElse(tier.changed());
     if (tier.isWritable() && complete.plus(LATE).isBefore(now)) {
       problems.add("is " + Amounts.span(complete, now) + " behind; the data waits on the disks");
     }
-    var check = ": run 'ninebark tier check " + tier.name() + "'";
+    var check = ": run 'ninebark lifecycle tier check " + tier.name() + "'";
     progress
         .damage()
         .ifPresent(first -> problems.add("has lost data at the provider (" + first + ")" + check));
     var remedy =
         tier.isPaused() || hold.covers(RestoreHold.Scope.STORE)
             ? "If a copy of this server wrote it, stop that copy before you resume, because it could delete data that this store needs"
-            : "Stop the copy of this server, or replace the provider's access key if there is no copy; then run 'ninebark tier resume %s'"
+            : "Stop the copy of this server, or replace the provider's access key if there is no copy; then run 'ninebark lifecycle tier resume %s'"
                 .formatted(tier.name());
     progress
         .rival()

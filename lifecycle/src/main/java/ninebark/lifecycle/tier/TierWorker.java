@@ -108,7 +108,7 @@ public final class TierWorker implements Worker.Owner, AutoCloseable {
     Gauge.builder(
             "ninebark.tier.problems",
             () -> lastStatus.stream().mapToInt(status -> status.problems().size()).sum())
-        .description("Problems that 'ninebark tier list' names")
+        .description("Problems that 'ninebark lifecycle tier list' names")
         .register(meters);
   }
 

@@ -194,7 +194,7 @@ public final class Tiers implements RemoteClasses, RemotePacks, AutoCloseable {
   }
 
   private static IOException unknown(String name) {
-    return new IOException("unknown tier '" + name + "'; see 'ninebark tier list'");
+    return new IOException("unknown tier '" + name + "'; see 'ninebark lifecycle tier list'");
   }
 
   @Override

@@ -20,7 +20,7 @@ final class CheckMetrics {
           Count.MISPLACED_SHARDS,
           Count.MOVED_SHARDS);
 
-  /** Sizes that no other metric has. {@code ninebark scrub status} shows the others. */
+  /** Sizes that no other metric has. {@code ninebark disk scrub status} shows the others. */
   private static final Set<Count> SIZES =
       Set.of(
           Count.LOST_STRIPES, Count.UNVERIFIED_STRIPES, Count.REFERENCED_BYTES, Count.STORED_BYTES);

@@ -1,2 +1,2 @@
-/** The command {@code ninebark audit}, and the admin endpoint that lists denied requests. */
+/** The command {@code ninebark check audit}, and the admin endpoint that lists denied requests. */
 package ninebark.deploy.admin.audit;

@@ -27,14 +27,14 @@ import tools.jackson.core.JacksonException;
  */
 public record BackupEndpoints(
     Backup backup, Restores restores, Rehearsals rehearsals, String localKeyId) {
-  static final String STATUS = "/backup";
-  static final String START = "/backup/start";
-  static final String KEEP = "/backup/keep";
-  static final String STOP = "/backup/stop";
-  static final String LIST = "/backup/list";
-  static final String CHECK = "/backup/check";
+  public static final String STATUS = "/backup";
+  public static final String START = "/backup/start";
+  public static final String KEEP = "/backup/keep";
+  public static final String STOP = "/backup/stop";
+  public static final String LIST = "/backup/list";
+  public static final String CHECK = "/backup/check";
   public static final String RESTORE = "/backup/restore";
-  static final String REHEARSE = "/backup/rehearse";
+  public static final String REHEARSE = "/backup/rehearse";
 
   /** Follows the path of a command that goes on in the server. */
   public static final String PROGRESS = "/progress";
@@ -42,7 +42,7 @@ public record BackupEndpoints(
   static final String LINE = "line";
   public static final String ALL = "all";
 
-  record Start(ProviderAccess to, long keepSeconds, boolean takesOver) {}
+  public record Start(ProviderAccess to, long keepSeconds, boolean takesOver) {}
 
   public Map<String, AdminEndpoint> endpoints() {
     var endpoints =

@@ -8,14 +8,14 @@ import ninebark.lifecycle.backup.BackupStatus;
 import ninebark.storagenode.units.Amounts;
 
 /** The state of the backup, as {@code GET /backup} returns it. */
-record BackupView(Optional<BackupStatus> backup) {
+public record BackupView(Optional<BackupStatus> backup) {
   /**
    * The response to {@code POST /backup/start}.
    *
    * @param isLockedAtMinio true if the bucket has Object Lock, and the provider is a MinIO
    */
-  record Started(Optional<BackupStatus> backup, boolean isLockedAtMinio) {
-    String text() {
+  public record Started(Optional<BackupStatus> backup, boolean isLockedAtMinio) {
+    public String text() {
       return plan(backup.orElseThrow())
           + (isLockedAtMinio
               ? "The provider is a MinIO, whose locks stop a stolen key only together with the documented policy and proxy. See \"Object Lock at MinIO\" in deploy/docs/reference/SECURITY.md.\n"
@@ -24,8 +24,8 @@ record BackupView(Optional<BackupStatus> backup) {
   }
 
   /** The response to {@code POST /backup/stop}. */
-  record Stopped(Optional<RestorePointId> lastRestorePoint) {
-    String text() {
+  public record Stopped(Optional<RestorePointId> lastRestorePoint) {
+    public String text() {
       return "The backup is stopped. What the provider has stays, but its locks are not extended.\n"
           + lastRestorePoint
               .map(
@@ -36,11 +36,11 @@ record BackupView(Optional<BackupStatus> backup) {
     }
   }
 
-  boolean isOk() {
+  public boolean isOk() {
     return backup.filter(status -> status.problems().isEmpty()).isPresent();
   }
 
-  String text() {
+  public String text() {
     if (backup.isEmpty()) {
       return "This store has no backup. To make one: ninebark backup start --to URL\n";
     }

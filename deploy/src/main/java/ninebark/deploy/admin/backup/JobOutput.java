@@ -13,7 +13,7 @@ import picocli.CommandLine.ExitCode;
 
 /** Prints the lines of a command that runs in the server. */
 public final class JobOutput {
-  static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  public static final Duration POLL_INTERVAL = Duration.ofMillis(500);
   private static final int POLLS_PER_PROGRESS = 20;
 
   private JobOutput() {}

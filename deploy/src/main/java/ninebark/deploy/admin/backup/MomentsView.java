@@ -7,8 +7,8 @@ import ninebark.lifecycle.backup.Backup;
 import ninebark.storagenode.units.Amounts;
 
 /** The restore points of each day, as {@code GET /backup/list} returns them. */
-record MomentsView(List<Backup.Day> days) {
-  String text() {
+public record MomentsView(List<Backup.Day> days) {
+  public String text() {
     return days.isEmpty()
         ? "The provider lists no restore point.\n"
         : days.stream()

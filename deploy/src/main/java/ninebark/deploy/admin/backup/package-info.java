@@ -1,5 +1,5 @@
 /**
- * The commands {@code backup} and {@code archive}, and the admin endpoints for backups and their
- * restores.
+ * The options and output of the command {@code backup}, and the admin endpoints for backups and
+ * their restores.
  */
 package ninebark.deploy.admin.backup;

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ninebark clock}: shows the store's time, and confirms the date after a long gap. */
+/** {@code ninebark node clock}: shows the store's time, and confirms the date after a long gap. */
 @Command(
     name = "clock",
     description = {

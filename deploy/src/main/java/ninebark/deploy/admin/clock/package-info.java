@@ -1,2 +1,2 @@
-/** The command {@code ninebark clock} and its admin endpoints. */
+/** The command {@code ninebark node clock} and its admin endpoints. */
 package ninebark.deploy.admin.clock;

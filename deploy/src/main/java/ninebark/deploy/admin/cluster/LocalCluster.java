@@ -225,7 +225,7 @@ public final class LocalCluster {
   public static LocalCluster open(Path folder) throws IOException {
     if (!Files.exists(folder.resolve(COMPLETE_MARKER))) {
       throw new IOException(
-          folder + ": found no cluster; create one with 'ninebark cluster start'");
+          folder + ": found no cluster; create one with 'ninebark lab cluster start'");
     }
     var found = new ArrayList<Member>();
     try (var folders = Files.list(folder)) {
@@ -638,7 +638,7 @@ public final class LocalCluster {
     line(
         text,
         "keys",
-        credentials() + ", or as set in the environment of the first 'cluster start'");
+        credentials() + ", or as set in the environment of the first 'lab cluster start'");
     return text.toString();
   }
 

@@ -1,2 +1,2 @@
-/** {@code ninebark cluster}: test clusters of several processes on one machine. */
+/** {@code ninebark lab cluster}: test clusters of several processes on one machine. */
 package ninebark.deploy.admin.cluster;

@@ -3,110 +3,125 @@ package ninebark.deploy.admin.disk;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
-import picocli.CommandLine;
+import ninebark.deploy.admin.scrub.ScrubCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code ninebark disk}: lists, adds, replaces and removes the disks of a running server. */
 @Command(
     name = "disk",
     description = {
-      "List, add, replace and remove the disks of a running server.",
+      "List, add, replace, remove and scrub the disks of a running server.",
       "",
-      "  list          show all disks and the data that moves between them",
-      "  add           create one more folder beside the others; to use another drive, add its",
-      "                folder to 'disks' in the configuration, and restart its machine",
-      "  replace DISK  replace the drive of a disk: releases the disk, waits for an empty file",
-      "                system in its place, and restores the data",
-      "  drain DISK    move all data to other disks; shows the amount and the time it takes, and",
-      "                starts with --yes",
-      "  cancel DISK   stop draining a disk and keep it",
-      "  remove DISK   remove a disk that is drained, or that has failed and whose data other disks",
-      "                have taken over",
-      "  fail DISK     declare an offline disk lost for good, so that its data is rebuilt on other",
-      "                disks now, instead of after the grace period (repair.grace)",
-      "",
-      "DISK is the folder of the disk, such as /mnt/d1, or its id or the beginning of that."
-    })
+      "Without a subcommand, this lists the disks.",
+      ""
+    },
+    subcommands = {RebalanceCommand.class, ScrubCommand.class})
 public final class DiskCommand implements Callable<Integer> {
-  enum Action {
-    LIST,
-    ADD,
-    REPLACE,
-    DRAIN,
-    CANCEL,
-    REMOVE,
-    FAIL
+  static final class Disk {
+    @Parameters(
+        paramLabel = "DISK",
+        description = "The folder of the disk, such as /mnt/d1, or the beginning of its id.")
+    private String name = "";
+
+    Map<String, String> selected() {
+      return Map.of(DiskEndpoints.DISK, name);
+    }
   }
 
-  @Spec private CommandSpec spec;
-
-  @Parameters(
-      index = "0",
-      paramLabel = "ACTION",
-      arity = "0..1",
-      defaultValue = "LIST",
-      description = "list (the default), add, replace, drain, cancel, remove or fail.")
-  private Action action;
-
-  @Parameters(index = "1", paramLabel = "DISK", arity = "0..1", description = "The disk.")
-  private Optional<String> disk = Optional.empty();
-
-  @Option(
-      names = "--force",
-      description = "fail: also if some objects may be readable only with that disk.")
-  private boolean force;
-
-  @Option(
-      names = "--keep",
-      description = "replace: cancel the replacement and use the old drive again.")
-  private boolean keep;
-
-  @Mixin private DrainOptions draining = new DrainOptions();
-  @Mixin private AdminOptions server = new AdminOptions();
+  @Mixin private AdminOptions defaultOptions;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return switch (action) {
-      case LIST ->
-          server.print(
-              to -> to.query(DiskEndpoints.LIST, Map.of()), DisksView.class, DisksView::text);
-      case ADD -> command(DiskEndpoints.ADD, Map.of(DiskEndpoints.WHERE, disk.orElse("")));
-      case REPLACE -> {
-        var replacement = new Replacement(server, disk(), draining.isConfirmed());
-        yield keep ? replacement.cancel() : replacement.run();
-      }
-      case DRAIN -> draining.drain(server, selected());
-      case CANCEL -> command(DiskEndpoints.CANCEL, selected());
-      case REMOVE -> command(DiskEndpoints.REMOVE, selected());
-      case FAIL -> {
-        var parameters = new HashMap<>(selected());
-        if (force) {
-          parameters.put(DiskEndpoints.FORCE, "yes");
-        }
-        yield command(DiskEndpoints.FAIL, parameters);
-      }
-    };
+    return list(defaultOptions);
   }
 
-  private int command(String page, Map<String, String> parameters)
+  @Command(name = "list", description = "Show all disks and the data that moves between them.")
+  int list(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return server.print(
+        to -> to.query(DiskEndpoints.LIST, Map.of()), DisksView.class, DisksView::text);
+  }
+
+  @Command(
+      name = "add",
+      description =
+          "Create one more folder beside the others. To use another drive, add its folder to 'disks' in the configuration, and restart its machine.")
+  int add(
+      @Parameters(
+              paramLabel = "AZ",
+              arity = "0..1",
+              defaultValue = "",
+              description = "The AZ of the new disk, if the server has several.")
+          String where,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    return command(server, DiskEndpoints.ADD, Map.of(DiskEndpoints.WHERE, where));
+  }
+
+  @Command(
+      name = "replace",
+      description =
+          "Replace the drive of a disk: release the disk, wait for an empty file system in its place, and restore the data.")
+  int replace(
+      @Mixin Disk disk,
+      @Option(names = "--keep", description = "Cancel the replacement and use the old drive again.")
+          boolean keeps,
+      @Option(names = "--yes", description = "Do it without a question.") boolean isConfirmed,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var replacement = new Replacement(server, disk.name, isConfirmed);
+    return keeps ? replacement.cancel() : replacement.run();
+  }
+
+  @Command(
+      name = "drain",
+      description =
+          "Move all data of a disk to other disks. This shows the amount and the time it takes, and starts with --yes.")
+  int drain(@Mixin Disk disk, @Mixin DrainOptions draining, @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    return draining.drain(server, disk.selected());
+  }
+
+  @Command(name = "cancel", description = "Stop draining a disk, and keep it.")
+  int cancel(@Mixin Disk disk, @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    return command(server, DiskEndpoints.CANCEL, disk.selected());
+  }
+
+  @Command(
+      name = "remove",
+      description =
+          "Remove a disk that is drained, or that has failed and whose data other disks have taken over.")
+  int remove(@Mixin Disk disk, @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    return command(server, DiskEndpoints.REMOVE, disk.selected());
+  }
+
+  @Command(
+      name = "fail",
+      description =
+          "Declare an offline disk lost for good, so that its data is rebuilt on other disks now, instead of after the grace period (repair.grace).")
+  int fail(
+      @Mixin Disk disk,
+      @Option(
+              names = "--force",
+              description = "Also if some objects may be readable only with that disk.")
+          boolean isForced,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    var parameters = new HashMap<>(disk.selected());
+    if (isForced) {
+      parameters.put(DiskEndpoints.FORCE, "yes");
+    }
+    return command(server, DiskEndpoints.FAIL, parameters);
+  }
+
+  private static int command(AdminOptions server, String page, Map<String, String> parameters)
       throws IOException, InterruptedException {
     return server.print(to -> to.command(page, parameters), DisksView.class, DisksView::text);
-  }
-
-  private Map<String, String> selected() {
-    return Map.of(DiskEndpoints.DISK, disk());
-  }
-
-  private String disk() {
-    return disk.orElseThrow(
-        () -> new CommandLine.ParameterException(spec.commandLine(), "name a disk"));
   }
 }

@@ -17,21 +17,15 @@ public final class DrainOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
-  @Option(
-      names = "--yes",
-      description = "Do it, instead of asking or only showing what would happen.")
+  @Option(names = "--yes", description = "Do it, instead of only showing what would happen.")
   private boolean yes;
 
   @Option(
       names = "--deadline",
       paramLabel = "TIME",
       converter = TimeSpanConverter.class,
-      description = "drain: do not start if it takes longer than this, such as '2 h'.")
+      description = "Do not start if it takes longer than this, such as '2 h'.")
   private Optional<Duration> deadline = Optional.empty();
-
-  boolean isConfirmed() {
-    return yes;
-  }
 
   public int drain(AdminOptions server, Map<String, String> selected)
       throws IOException, InterruptedException {

@@ -6,9 +6,8 @@ import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
-/** {@code ninebark rebalance}: evens out the use of the disks of a running server. */
+/** {@code ninebark disk rebalance}: evens out the use of the disks of a running server. */
 @Command(
     name = "rebalance",
     description = {
@@ -16,37 +15,35 @@ import picocli.CommandLine.Parameters;
       "",
       "Rebalancing starts automatically when disks are added, and ends when all disks are equally"
           + " full.",
-      "",
-      "  status   show what moves",
-      "  start    start rebalancing",
-      "  stop     start no further moves; moves in progress are completed"
+      "Without a subcommand, this shows the status.",
+      ""
     })
 public final class RebalanceCommand implements Callable<Integer> {
-  enum Action {
-    STATUS,
-    START,
-    STOP
-  }
 
-  @Parameters(
-      paramLabel = "ACTION",
-      arity = "0..1",
-      defaultValue = "STATUS",
-      description = "status (the default), start or stop.")
-  private Action action;
-
-  @Mixin private AdminOptions server = new AdminOptions();
+  @Mixin private AdminOptions defaultOptions;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return server.print(
-        to ->
-            switch (action) {
-              case STATUS -> to.query(DiskEndpoints.LIST, Map.of());
-              case START -> to.command(DiskEndpoints.START_REBALANCING, Map.of());
-              case STOP -> to.command(DiskEndpoints.STOP_REBALANCING, Map.of());
-            },
-        DisksView.class,
-        DisksView::progress);
+    return status(defaultOptions);
+  }
+
+  @Command(name = "status", description = "Show the data that moves.")
+  int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.query(DiskEndpoints.LIST, Map.of()));
+  }
+
+  @Command(name = "start", description = "Start rebalancing.")
+  int start(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(DiskEndpoints.START_REBALANCING, Map.of()));
+  }
+
+  @Command(name = "stop", description = "Start no further moves. Moves in progress are completed.")
+  int stop(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(DiskEndpoints.STOP_REBALANCING, Map.of()));
+  }
+
+  private static int print(AdminOptions server, AdminOptions.Request request)
+      throws IOException, InterruptedException {
+    return server.print(request, DisksView.class, DisksView::progress);
   }
 }

@@ -32,7 +32,7 @@ final class AssumptionOptions {
   private static final Pattern LOG_NORMAL = Pattern.compile("lognormal:([0-9.]+)");
 
   @Option(
-      names = "--az",
+      names = "--azs",
       paramLabel = "LAYOUT",
       description =
           "Shards per AZ, 2/2/2/2, or the number of AZs for an even spread. Without it AZs are not"
@@ -155,7 +155,7 @@ final class AssumptionOptions {
       names = "--az-loss-rate",
       paramLabel = "RATE",
       description =
-          "How often each AZ is destroyed, per year, such as 1e-4. Needs --az. Default: not"
+          "How often each AZ is destroyed, per year, such as 1e-4. Needs --azs. Default: not"
               + " counted.")
   private double azRate;
 
@@ -225,7 +225,7 @@ final class AssumptionOptions {
       description = "Stripes per object, each in a random placement group. Default: 1.")
   private double stripes = 1;
 
-  /** Returns the assumptions for one scheme. {@code fallbackAz} applies without {@code --az}. */
+  /** Returns the assumptions for one scheme. {@code fallbackAz} applies without {@code --azs}. */
   Assumptions of(Redundancy redundancy, Optional<String> fallbackAz) {
     if (afr == 0) {
       throw new IllegalArgumentException("--afr: expected more than 0, found '0'");
@@ -251,7 +251,7 @@ final class AssumptionOptions {
       assumptions = assumptions.withAzLoss(where.get(), azLoss());
     } else if (azRate != 0) {
       throw new IllegalArgumentException(
-          "--az-loss-rate: expected --az as well, for the number of shards in each AZ");
+          "--az-loss-rate: expected --azs as well, for the number of shards in each AZ");
     }
     if (dead.isPresent()) {
       assumptions =
@@ -332,14 +332,14 @@ final class AssumptionOptions {
         bandwidth.map(ByteSize::bytes).orElse(20_000_000L));
   }
 
-  /** Reads the value of {@code --az}. */
+  /** Reads the value of {@code --azs}. */
   static AzLayout layout(Redundancy redundancy, String text) {
     if (text.strip().matches("[1-9]\\d{0,2}")) {
       return AzLayout.even(redundancy, Integer.parseInt(text.strip()));
     }
     if (!text.strip().matches("\\d{1,3}(/\\d{1,3})+")) {
       throw new IllegalArgumentException(
-          "expected --az as shards per AZ (2/2/2/2) or a number of AZs (4), found '" + text + "'");
+          "expected --azs as shards per AZ (2/2/2/2) or a number of AZs (4), found '" + text + "'");
     }
     List<Integer> sizes = Arrays.stream(text.strip().split("/", -1)).map(Integer::valueOf).toList();
     return AzLayout.of(redundancy, sizes);

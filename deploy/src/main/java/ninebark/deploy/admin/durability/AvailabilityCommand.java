@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code ninebark availability}: calculates how much of the time a read works. */
+/** {@code ninebark durability availability}: calculates how much of the time a read works. */
 @Command(
     name = "availability",
     description = {
@@ -27,9 +27,9 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  ninebark availability",
-      "  ninebark availability --scheme rs:6,2 --az 4 --shared 0",
-      "  ninebark availability --az-up 99.99%% --cells 100 --cells-per-customer 5",
+      "  ninebark durability availability",
+      "  ninebark durability availability --scheme rs:6,2 --azs 4 --shared 0",
+      "  ninebark durability availability --az-up 99.99%% --cells 100 --cells-per-customer 5",
       "",
       "Exit codes: 0 success, 2 invalid command line."
     })
@@ -42,7 +42,7 @@ public final class AvailabilityCommand implements Callable<Integer> {
   private String scheme = "rs:5,4";
 
   @Option(
-      names = "--az",
+      names = "--azs",
       paramLabel = "LAYOUT",
       description =
           "Shards per AZ, 3/3/3, or the number of AZs for an even spread. Default:"

@@ -46,6 +46,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "durability",
+    subcommands = AvailabilityCommand.class,
     description = {
       "Calculate the probability that a stripe is lost within a year, and list all assumptions and"
           + " all causes that are not counted.",
@@ -54,13 +55,13 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  ninebark durability --scheme rs:6,2 --az 2/2/2/2 --afr 1.6 --repair 6h",
-      "  ninebark durability --scheme rs:5,4 --az 3/3/3 --az-loss-rate 1e-4 --corruption 1e-4"
+      "  ninebark durability --scheme rs:6,2 --azs 2/2/2/2 --afr 1.6 --repair 6h",
+      "  ninebark durability --scheme rs:5,4 --azs 3/3/3 --az-loss-rate 1e-4 --corruption 1e-4"
           + " --scrub 14d",
       "  ninebark durability --scheme rs:6,2 --method all --explain",
       "  ninebark durability --scheme rs:3,1 --repair 2d --read-errors 1e-14 --objects 4e6 --groups 1",
       "  ninebark durability --scheme rs:10,4 --first-day rs:6,2 --index-copies 3",
-      "  ninebark durability compare rs:6,2 rs:5,4 3x --az 3 --az-loss-rate 1e-3",
+      "  ninebark durability compare rs:6,2 rs:5,4 3x --azs 3 --az-loss-rate 1e-3",
       "  ninebark durability --common-mistakes",
       "  ninebark durability page nines.html",
       "  ninebark durability --live",

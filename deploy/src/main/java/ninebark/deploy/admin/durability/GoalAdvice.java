@@ -33,7 +33,7 @@ record GoalAdvice(
       List.of(Duration.ofDays(1), Duration.ofHours(12), Duration.ofHours(6));
 
   private static final String REBALANCE =
-      "run 'ninebark rebalance start', which spreads the shards over more drives";
+      "run 'ninebark disk rebalance start', which spreads the shards over more drives";
   private static final int MAX_ADDED_DISKS = 8;
   private static final int SAMPLE_GROUPS = 8;
 
@@ -72,7 +72,7 @@ record GoalAdvice(
       steps.add(REBALANCE);
     }
     if (needsKeyBackup()) {
-      steps.add("copy the root key with 'ninebark keys backup FILE'");
+      steps.add("copy the root key with 'ninebark keys root backup FILE'");
     }
     if (needsIndexCopies()) {
       steps.add("keep the index on three " + (snapshot.hasAzs() ? "machines" : "drives"));
@@ -142,7 +142,7 @@ record GoalAdvice(
     }
     return Optional.of(
         snapshot.map().keepsSpare()
-            ? "some data cannot survive an AZ and one more disk: add disks to the smallest AZ, or run 'ninebark rebalance start'"
+            ? "some data cannot survive an AZ and one more disk: add disks to the smallest AZ, or run 'ninebark disk rebalance start'"
             : "with 'durability.survives-az-and-disk: true', data survives an AZ and one more disk; 'ninebark plan' shows the space that this takes");
   }
 

@@ -1,7 +1,7 @@
 /**
- * {@code ninebark durability} and {@code ninebark availability}: apply the models of {@code
- * erasure} to assumptions of the command line and to the running cluster. The page of the lab,
- * assembled from this package's resources, repeats the models in JavaScript.
+ * {@code ninebark durability} and {@code ninebark durability availability}: apply the models of
+ * {@code erasure} to assumptions of the command line and to the running cluster. The page of the
+ * lab, assembled from this package's resources, repeats the models in JavaScript.
  *
  * <p>Start at {@link ninebark.deploy.admin.durability.DurabilityCommand}.
  */

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ninebark events}: destinations of notifications. */
+/** {@code ninebark bucket events}: destinations of notifications. */
 @Command(
     name = "events",
     description = "Show, declare and test the destinations of notifications.",
@@ -37,9 +37,9 @@ public final class EventsCommand extends CommandGroup {
         "Buckets can then notify it. The password is stored encrypted.",
         "",
         "Examples:",
-        "  ninebark events add uploads amqps://rabbit-1 --topic uploads --user ninebark"
+        "  ninebark bucket events add uploads amqps://rabbit-1 --topic uploads --user ninebark"
             + " --secret-file password",
-        "  ninebark events add thumbnails https://thumbnails.example.org/events"
+        "  ninebark bucket events add thumbnails https://thumbnails.example.org/events"
       })
   int add(
       @Parameters(paramLabel = "NAME", description = "The name in its ARN.") String name,
@@ -100,7 +100,9 @@ public final class EventsCommand extends CommandGroup {
         reply -> reply.text() + "\n");
   }
 
-  @Command(name = "remove", description = "Remove a destination that 'events add' has declared.")
+  @Command(
+      name = "remove",
+      description = "Remove a destination that 'bucket events add' has declared.")
   int remove(
       @Parameters(paramLabel = "NAME", description = "The name in its ARN.") String name,
       @Mixin AdminOptions server)
@@ -137,7 +139,7 @@ public final class EventsCommand extends CommandGroup {
             + " bucket selects it.",
         "",
         "Example:",
-        "  ninebark events replay photos arn:minio:sqs::uploads:kafka --from '2 d ago'"
+        "  ninebark bucket events replay photos arn:minio:sqs::uploads:kafka --from '2 d ago'"
       })
   int replay(
       @Parameters(paramLabel = "BUCKET", description = "The bucket.") String bucket,

@@ -19,7 +19,7 @@ record EventsView(List<Destination> destinations, List<Row> rows) {
    * A declared destination.
    *
    * @param address without passwords
-   * @param isRemovable true if 'events add' declared it
+   * @param isRemovable true if 'bucket events add' declared it
    */
   record Destination(String arn, String address, boolean isRemovable) {}
 
@@ -44,7 +44,7 @@ record EventsView(List<Destination> destinations, List<Row> rows) {
 
   String text() {
     if (destinations.isEmpty()) {
-      return "No destination is declared. See 'ninebark events add --help'.\n";
+      return "No destination is declared. See 'ninebark bucket events add --help'.\n";
     }
     var declared = new Table("destination", "address", "declared by");
     for (var each : destinations) {

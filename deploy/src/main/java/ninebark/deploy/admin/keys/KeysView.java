@@ -5,7 +5,7 @@ import ninebark.deploy.setup.text.Table;
 import ninebark.gateway.services.kms.KeyUse;
 import ninebark.storagenode.units.Amounts;
 
-/** The KMS keys, as {@code ninebark keys list} shows them. */
+/** The KMS keys, as {@code ninebark keys kms list} shows them. */
 public record KeysView(List<KeyUse> keys) {
   public KeysView {
     keys = List.copyOf(keys);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.deploy.admin.cluster.ClusterCommand;
 import ninebark.deploy.admin.lab.Observation.State;
 import ninebark.gateway.client.S3Client;
 import ninebark.storagenode.units.Amounts;
@@ -19,10 +20,11 @@ import picocli.CommandLine.Parameters;
 /** {@code ninebark lab}: starts a small store, damages it, and shows what the store does then. */
 @Command(
     name = "lab",
+    subcommands = ClusterCommand.class,
     description = {
-      "Start a small store for the durability lab, break it, and watch detection and repair.",
+      "Start a small store or a test cluster, break it, and watch detection and repair.",
       "",
-      "These commands work only on the store that 'lab start' has created."
+      "These commands work only on a store that 'lab start' or 'lab cluster start' has created."
     },
     footer = {
       "",
@@ -35,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "",
       "The exercises are in deploy/lab/README.md."
     },
-    synopsisSubcommandLabel = "ACTION")
+    synopsisSubcommandLabel = "COMMAND")
 public final class LabCommand extends CommandGroup {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration WATCH_TIME = Duration.ofSeconds(90);

@@ -8,7 +8,9 @@ import ninebark.deploy.admin.client.AdminOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code ninebark classes}: prints the size and the monthly price of each storage class. */
+/**
+ * {@code ninebark lifecycle classes}: prints the size and the monthly price of each storage class.
+ */
 @Command(
     name = "classes",
     description = {

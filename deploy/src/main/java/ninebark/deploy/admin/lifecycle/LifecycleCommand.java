@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
+import ninebark.deploy.admin.tier.TierCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,7 +16,8 @@ import picocli.CommandLine.Option;
 /** {@code ninebark lifecycle}: shows what lifecycle rules do and will do on a running server. */
 @Command(
     name = "lifecycle",
-    description = "Show what lifecycle rules do, and what they will do.",
+    subcommands = {ClassesCommand.class, ReencodeCommand.class, TierCommand.class},
+    description = "Show what lifecycle rules do, and manage storage classes and remote tiers.",
     synopsisSubcommandLabel = "COMMAND")
 public final class LifecycleCommand extends CommandGroup {
   /** Listing a bucket with many objects takes long. */

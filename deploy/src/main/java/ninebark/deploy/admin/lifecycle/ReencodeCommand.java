@@ -10,7 +10,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ninebark reencode}: applies a changed scheme to the objects of a storage class. */
+/**
+ * {@code ninebark lifecycle reencode}: applies a changed scheme to the objects of a storage class.
+ */
 @Command(
     name = "reencode",
     description = {

@@ -61,7 +61,7 @@ public record StorageCosts(Map<String, Rate> rates, Map<String, Rate> tiers) {
     String advice() {
       return perMonth.isPresent()
           ? ""
-          : "To see costs, name the price of each device class in the configuration: 'prices'. For a remote tier: 'tier add --price'.\n";
+          : "To see costs, name the price of each device class in the configuration: 'prices'. For a remote tier: 'lifecycle tier add --price'.\n";
     }
   }
 

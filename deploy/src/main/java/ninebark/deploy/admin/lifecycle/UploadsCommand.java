@@ -11,7 +11,7 @@ import ninebark.storagenode.units.Amounts;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code ninebark uploads}: lists the abandoned multipart uploads. */
+/** {@code ninebark bucket uploads}: lists the abandoned multipart uploads. */
 @Command(
     name = "uploads",
     description = {

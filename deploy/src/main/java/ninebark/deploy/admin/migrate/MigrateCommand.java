@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import ninebark.bench.units.ByteSizeConverter;
+import ninebark.deploy.admin.imports.ImportCommand;
 import ninebark.deploy.setup.text.Table;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.client.S3Client;
@@ -43,6 +44,7 @@ import picocli.CommandLine.Spec;
 /** {@code ninebark migrate}: copies buckets from another store. */
 @Command(
     name = "migrate",
+    subcommands = ImportCommand.class,
     description = {
       "Copy buckets from another S3 store, while applications still use it.",
       "",

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ninebark quota}: limits what buckets and accounts may store. */
+/** {@code ninebark bucket quota}: limits what buckets and accounts may store. */
 @Command(
     name = "quota",
     description = "Limit the bytes and objects of a bucket or account.",
@@ -63,7 +63,7 @@ public final class QuotaCommand extends CommandGroup {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     if (bytes.isEmpty() && objects.isEmpty()) {
-      throw invalid("expected --bytes or --objects; to remove a quota, use 'quota remove'");
+      throw invalid("expected --bytes or --objects; to remove a quota, use 'bucket quota remove'");
     }
     var parameters = target.parameters();
     bytes.ifPresent(size -> parameters.put(QuotaEndpoints.BYTES, Long.toString(size.bytes())));

@@ -1,2 +1,2 @@
-/** The command {@code ninebark quota} and its admin endpoints. */
+/** The command {@code ninebark bucket quota} and its admin endpoints. */
 package ninebark.deploy.admin.quota;

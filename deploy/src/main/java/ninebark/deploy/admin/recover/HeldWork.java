@@ -135,7 +135,7 @@ public record HeldWork(
             "data of its class moves to %s, and packs that this store does not need are deleted there";
       } else if (tiers.isPaused(name)) {
         text =
-            "stays paused, because %s may have versions that this store lacks; see 'ninebark tier list'";
+            "stays paused, because %s may have versions that this store lacks; see 'ninebark lifecycle tier list'";
       } else {
         text =
             "is paused if %s is newer than the recovered index; 'ninebark recover store' adds its versions";

@@ -60,7 +60,7 @@ public record RecoverView(boolean recovered, RecoveryResult result) {
     }
     if (result.unreadableStripeCount() > 0) {
       text.append(
-          "%s of the snapshot CANNOT BE READ: their objects were deleted later, or are lost. 'ninebark scrub status' will list the lost objects.%n"
+          "%s of the snapshot CANNOT BE READ: their objects were deleted later, or are lost. 'ninebark disk scrub status' will list the lost objects.%n"
               .formatted(Amounts.count(result.unreadableStripeCount(), "stripe")));
     }
     append(

@@ -45,7 +45,7 @@ public final class RecoverySources {
   @Option(
       names = "--skip-tier-check",
       description =
-          "Do not read the data that stays in tiers. That is much faster, but changed data goes unnoticed until 'ninebark tier check --all'.")
+          "Do not read the data that stays in tiers. That is much faster, but changed data goes unnoticed until 'ninebark lifecycle tier check --all'.")
   private boolean skipsTierData;
 
   @Option(

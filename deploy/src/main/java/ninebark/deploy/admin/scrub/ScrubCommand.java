@@ -6,9 +6,8 @@ import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
-/** {@code ninebark scrub}: shows and controls the scrubbing of a running server. */
+/** {@code ninebark disk scrub}: shows and controls the scrubbing of a running server. */
 @Command(
     name = "scrub",
     description = {
@@ -16,40 +15,40 @@ import picocli.CommandLine.Parameters;
       "",
       "Scrubbing reads all data to find damage, repair reconstructs missing and damaged data, and"
           + " the consistency check compares the index with the disks.",
-      "",
-      "  status   show the progress and the results",
-      "  start    start a scrub of all disks and a consistency check now",
-      "  pause    pause scrubbing; it continues automatically after a day",
-      "  resume   continue scrubbing"
+      "Without a subcommand, this shows the status.",
+      ""
     })
 public final class ScrubCommand implements Callable<Integer> {
-  enum Action {
-    STATUS,
-    START,
-    PAUSE,
-    RESUME
-  }
 
-  @Parameters(
-      paramLabel = "ACTION",
-      arity = "0..1",
-      defaultValue = "STATUS",
-      description = "status (the default), start, pause or resume.")
-  private Action action;
-
-  @Mixin private AdminOptions server = new AdminOptions();
+  @Mixin private AdminOptions defaultOptions;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return server.print(
-        to ->
-            switch (action) {
-              case STATUS -> to.query(ScrubEndpoints.STATUS, Map.of());
-              case START -> to.command(ScrubEndpoints.START, Map.of());
-              case PAUSE -> to.command(ScrubEndpoints.PAUSE, Map.of());
-              case RESUME -> to.command(ScrubEndpoints.RESUME, Map.of());
-            },
-        ScrubView.class,
-        ScrubReport::of);
+    return status(defaultOptions);
+  }
+
+  @Command(name = "status", description = "Show the progress and the results.")
+  int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.query(ScrubEndpoints.STATUS, Map.of()));
+  }
+
+  @Command(name = "start", description = "Start a scrub of all disks and a consistency check now.")
+  int start(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(ScrubEndpoints.START, Map.of()));
+  }
+
+  @Command(name = "pause", description = "Pause scrubbing. It continues automatically after a day.")
+  int pause(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(ScrubEndpoints.PAUSE, Map.of()));
+  }
+
+  @Command(name = "resume", description = "Continue scrubbing.")
+  int resume(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(ScrubEndpoints.RESUME, Map.of()));
+  }
+
+  private static int print(AdminOptions server, AdminOptions.Request request)
+      throws IOException, InterruptedException {
+    return server.print(request, ScrubView.class, ScrubReport::of);
   }
 }

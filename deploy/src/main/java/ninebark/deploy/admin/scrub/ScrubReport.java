@@ -34,7 +34,7 @@ final class ScrubReport {
     return view.pausedUntil()
         .map(
             until ->
-                "Scrubbing is paused for %s; to continue now: 'ninebark scrub resume'%n%n"
+                "Scrubbing is paused for %s; to continue now: 'ninebark disk scrub resume'%n%n"
                     .formatted(Amounts.span(now, until)))
         .orElse("");
   }

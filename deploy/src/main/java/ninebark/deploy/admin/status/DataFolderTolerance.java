@@ -106,7 +106,7 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
                         "the newest changes of the index",
                         "no action is needed; to let more disks fail, keep the data folder on a drive of its own"));
     var key =
-        keyLimit().map(count -> new Limit(count, "the root key", "ninebark keys backup FILE"));
+        keyLimit().map(count -> new Limit(count, "the root key", "ninebark keys root backup FILE"));
     return Stream.concat(key.stream(), index.stream())
         .min(Comparator.comparingInt(Limit::driveCount));
   }

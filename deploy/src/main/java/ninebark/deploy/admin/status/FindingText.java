@@ -85,7 +85,7 @@ enum FindingText {
       "the data folder still holds {7.0 GiB} of shards; objects that have not moved to the drives"
           + " yet would be lost with the drive of that folder",
       "wait: the objects move automatically, and their old shards are erased within half an hour"
-          + " after that; if the amount does not fall, see 'ninebark reencode' and the log"),
+          + " after that; if the amount does not fall, see 'ninebark lifecycle reencode' and the log"),
   ONE_DRIVE(
       Level.OK,
       "all data is on one drive, including the index and its mirror",
@@ -95,7 +95,7 @@ enum FindingText {
   OBJECTS_LOST(
       Level.CRITICAL,
       "{3 stripes are} lost: too few shards are left",
-      "run 'ninebark scrub status' to see which objects are affected, and bring back the disks"
+      "run 'ninebark disk scrub status' to see which objects are affected, and bring back the disks"
           + " that held them"),
   OBJECTS_UNREADABLE(
       Level.CRITICAL,
@@ -269,11 +269,11 @@ enum FindingText {
   ROOT_KEY_WITHOUT_COPY(
       Level.OK,
       "there is no copy of the root key, without which the data cannot be read",
-      "ninebark keys backup FILE"),
+      "ninebark keys root backup FILE"),
   ROOT_KEY_COPY_OVERDUE(
       Level.WARNING,
       "the store holds data, but there is no copy of the root key, without which that data cannot be read",
-      "run 'ninebark keys backup FILE', and keep the file away from the store"),
+      "run 'ninebark keys root backup FILE', and keep the file away from the store"),
   SHARES_MISSING(
       Level.WARNING,
       "the shares of the keys are missing or not verified on disk {/mnt/d1 (/dev/sdb1)}{}",
@@ -285,11 +285,11 @@ enum FindingText {
   DATA_FOLDER_NEEDED(
       Level.CRITICAL,
       "if the drive with the data folder fails now, the store loses {the root key}",
-      "bring back or replace the offline disks, and take out no other disk; if the root key has no copy, run 'ninebark keys backup FILE'"),
+      "bring back or replace the offline disks, and take out no other disk; if the root key has no copy, run 'ninebark keys root backup FILE'"),
   DATA_FOLDER_LIMITS(
       Level.OK,
       "fewer disks may fail than the code allows, because a data folder is on one of them: the failure of {2 drives} can lose {the root key}",
-      "{ninebark keys backup FILE}"),
+      "{ninebark keys root backup FILE}"),
   CERTIFICATE_EXPIRED(
       Level.CRITICAL,
       "the TLS certificate has expired: clients refuse to connect",
@@ -302,23 +302,23 @@ enum FindingText {
   QUOTA_ALMOST_FULL(
       Level.WARNING,
       "{bucket photos} uses {95 %} of its quota{}",
-      "delete objects, or raise the quota; see 'ninebark quota show'"),
+      "delete objects, or raise the quota; see 'ninebark bucket quota show'"),
   CLOCK_DIFFERS(
       Level.WARNING,
       "the clock of {c} is {365 d ahead of} the other machines, so the store ignores it, and that machine leads nothing",
-      "correct the clock of {c}; see 'ninebark clock status'"),
+      "correct the clock of {c}; see 'ninebark node clock status'"),
   CLOCKS_BEHIND(
       Level.WARNING,
       "the clock is {30 d} behind the store's time, so no lock ends, nothing expires, and clients with the right time may be refused",
-      "correct the clock, or run 'ninebark clock confirm' if it is right"),
+      "correct the clock, or run 'ninebark node clock confirm' if it is right"),
   CLOCKS_FAR_AHEAD(
       Level.WARNING,
       "the clock is {30 d} ahead of the store's time, after a downtime or a jump, so locks end and data expires that much later",
-      "correct the clock, or run 'ninebark clock confirm' if it is right"),
+      "correct the clock, or run 'ninebark node clock confirm' if it is right"),
   TIME_CATCHES_UP(
       Level.OK,
       "the store's time is catching up with a downtime or a jump of the clock, so locks end and data expires up to {2 h} late",
-      "no action is needed if the clock is right; 'ninebark clock confirm' ends the delay at once"),
+      "no action is needed if the clock is right; 'ninebark node clock confirm' ends the delay at once"),
   BELOW_GOAL(
       Level.OK,
       "the durability of {STANDARD} is {9.4} nines, below the goal of {11.0}",
@@ -326,7 +326,7 @@ enum FindingText {
   DISKS_SLEEP(
       Level.OK,
       "idle disks may sleep, so a failed drive is only noticed when it is used; the disks were last verified within {3 d}",
-      "no action is needed; to verify the disks now, run 'ninebark scrub start'"),
+      "no action is needed; to verify the disks now, run 'ninebark disk scrub start'"),
   SCRUB_TOO_SLOW(
       Level.WARNING,
       "scrubbing cannot keep its interval: at the measured rate, reading a disk takes {20 d}",
@@ -334,12 +334,12 @@ enum FindingText {
   SCRUB_LATE(
       Level.WARNING,
       "scrubbing is late: some data was not read for {20 d}",
-      "see which disks: 'ninebark scrub status'"),
+      "see which disks: 'ninebark disk scrub status'"),
   REENCODING_FAILS(
       Level.WARNING,
       "{12} versions could not be re-encoded, so they may be less durable than the other objects"
           + " of their storage class",
-      "see the log for the reason, then run 'ninebark reencode all'"),
+      "see the log for the reason, then run 'ninebark lifecycle reencode all'"),
   WORKER_LATE(
       Level.WARNING,
       "the background worker '{re-encoding}' is late: its oldest due work has waited for {3 d}",
@@ -369,12 +369,14 @@ enum FindingText {
           + " {arn:minio:replication::other-9000:photos} for {5 min}: {connection refused}{}",
       "repair the connection or the target; the waiting changes are then replicated automatically"),
   TIER_PROBLEM(
-      Level.WARNING, "the remote tier {COLD} {has no recent check}", "see 'ninebark tier list'"),
+      Level.WARNING,
+      "the remote tier {COLD} {has no recent check}",
+      "see 'ninebark lifecycle tier list'"),
   TIER_CHECKED(
       Level.OK,
       "the remote tier {COLD} keeps one copy of each of its objects at its provider, and {passed"
           + " its check 3 h ago}",
-      "no action is needed; 'ninebark tier list' shows how much the tier holds"),
+      "no action is needed; 'ninebark lifecycle tier list' shows how much the tier holds"),
   BACKUP_PROBLEM(
       Level.WARNING,
       "the backup {is 2 h behind}",

@@ -602,7 +602,7 @@ final class Findings {
                         !groups.isEmpty()
                             && FaultTolerance.of(groups, map.domains()).spareShards() < 0);
     return staysUneven
-        ? "stop nothing in that AZ; add disks to the smallest AZ, or run 'ninebark rebalance start'"
+        ? "stop nothing in that AZ; add disks to the smallest AZ, or run 'ninebark disk rebalance start'"
         : "wait, and stop nothing in that AZ: the data is repaired and rebalanced automatically";
   }
 

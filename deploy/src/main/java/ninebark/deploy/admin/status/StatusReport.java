@@ -294,7 +294,7 @@ final class StatusReport {
             .filter(total -> total.objects() > 0)
             .map(
                 total ->
-                    "uploads        %s %s; 'ninebark uploads' lists them\n"
+                    "uploads        %s %s; 'ninebark bucket uploads' lists them\n"
                         .formatted(
                             Amounts.count(
                                 total.objects(),

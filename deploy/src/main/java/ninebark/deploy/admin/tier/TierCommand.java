@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ninebark tier}: keeps storage classes at providers. */
+/** {@code ninebark lifecycle tier}: keeps storage classes at providers. */
 @Command(
     name = "tier",
     description = "Keep the data of a storage class in any other S3 store.",
@@ -48,7 +48,7 @@ public final class TierCommand extends CommandGroup {
         "Repeat it to change the access key or an option.",
         "",
         "Example:",
-        "  ninebark tier add COLD --to https://s3.example.org/cold --to-profile cold",
+        "  ninebark lifecycle tier add COLD --to https://s3.example.org/cold --to-profile cold",
         ""
       })
   int add(
@@ -73,7 +73,7 @@ public final class TierCommand extends CommandGroup {
               names = "--price",
               paramLabel = "NUMBER",
               description =
-                  "Price of a TB for a month, for 'ninebark classes' and 'lifecycle preview'.")
+                  "Price of a TB for a month, for 'ninebark lifecycle classes' and 'lifecycle preview'.")
           Optional<String> price,
       @Option(
               names = "--take-locked",
@@ -100,7 +100,7 @@ public final class TierCommand extends CommandGroup {
         admin -> admin.sendSecrets(TierEndpoints.ADD, Map.of(), body, ArchiveOptions.TIMEOUT),
         TiersView.class,
         _ ->
-            "The storage class %s has its data at %s. Name it in uploads or lifecycle rules.%nThe provider will have the only copy, which cannot be read without the root key. If you have not saved that key yet, run: ninebark keys backup FILE%n"
+            "The storage class %s has its data at %s. Name it in uploads or lifecycle rules.%nThe provider will have the only copy, which cannot be read without the root key. If you have not saved that key yet, run: ninebark keys root backup FILE%n"
                 .formatted(name, access));
   }
 
@@ -154,7 +154,7 @@ public final class TierCommand extends CommandGroup {
         admin -> admin.command(TierEndpoints.DRAIN, Map.of(TierEndpoints.NAME, name)),
         TiersView.class,
         _ ->
-            "The data of %s returns to the disks. When 'ninebark tier list' says drained: ninebark tier remove %s%n"
+            "The data of %s returns to the disks. When 'ninebark lifecycle tier list' says drained: ninebark lifecycle tier remove %s%n"
                 .formatted(name, name));
   }
 
@@ -206,7 +206,7 @@ public final class TierCommand extends CommandGroup {
             view.has(name)
                 ? "The tier "
                     + name
-                    + " is removed in the background, after the grace time of its data; see 'ninebark tier list'.\nIf the server was started recently, its folder is kept for up to "
+                    + " is removed in the background, after the grace time of its data; see 'ninebark lifecycle tier list'.\nIf the server was started recently, its folder is kept for up to "
                     + TierWorker.DELETION_DELAY.toDays()
                     + " days, in case this server is a copy. With --keep-folder, the tier is removed now, and you can empty the folder yourself.\n"
                 : "This store has no tier " + name + " now.\n");

@@ -34,7 +34,7 @@ record TiersView(List<TierStatus> tiers, Map<String, TierAdmin.Usage> usage) {
 
   String text() {
     if (tiers.isEmpty()) {
-      return "This store has no remote tiers; see 'ninebark tier add --help'.\n";
+      return "This store has no remote tiers; see 'ninebark lifecycle tier add --help'.\n";
     }
     var table =
         new Table(

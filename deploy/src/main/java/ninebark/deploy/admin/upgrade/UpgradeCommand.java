@@ -6,7 +6,6 @@ import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code ninebark upgrade}: ends the time in which the previous release can return. */
 @Command(
@@ -16,34 +15,32 @@ import picocli.CommandLine.Parameters;
       "",
       "After an upgrade, new features stay off and the previous release can return, until the"
           + " upgrade is finished: by this command, or after seven days without a restart.",
-      "",
-      "  status   show whether the upgrade is finished",
-      "  finish   use the new features; the previous release can no longer return"
+      "Without a subcommand, this shows the status.",
+      ""
     })
 public final class UpgradeCommand implements Callable<Integer> {
-  enum Action {
-    STATUS,
-    FINISH
-  }
 
-  @Parameters(
-      paramLabel = "ACTION",
-      arity = "0..1",
-      defaultValue = "STATUS",
-      description = "status (the default) or finish.")
-  private Action action;
-
-  @Mixin private AdminOptions server = new AdminOptions();
+  @Mixin private AdminOptions defaultOptions;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    return server.print(
-        to ->
-            switch (action) {
-              case STATUS -> to.query(UpgradeEndpoints.STATUS, Map.of());
-              case FINISH -> to.command(UpgradeEndpoints.FINISH, Map.of());
-            },
-        UpgradeView.class,
-        UpgradeView::text);
+    return status(defaultOptions);
+  }
+
+  @Command(name = "status", description = "Show whether the upgrade is finished.")
+  int status(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.query(UpgradeEndpoints.STATUS, Map.of()));
+  }
+
+  @Command(
+      name = "finish",
+      description = "Use the new features. The previous release can then no longer return.")
+  int finish(@Mixin AdminOptions server) throws IOException, InterruptedException {
+    return print(server, to -> to.command(UpgradeEndpoints.FINISH, Map.of()));
+  }
+
+  private static int print(AdminOptions server, AdminOptions.Request request)
+      throws IOException, InterruptedException {
+    return server.print(request, UpgradeView.class, UpgradeView::text);
   }
 }

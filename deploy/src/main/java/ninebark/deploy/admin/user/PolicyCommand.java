@@ -6,13 +6,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import ninebark.deploy.admin.client.CommandGroup;
+import java.util.concurrent.Callable;
 import ninebark.gateway.access.policy.Policy;
 import ninebark.gateway.access.policy.PolicyKind;
 import ninebark.gateway.http.error.S3Exception;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -20,35 +22,37 @@ import tools.jackson.databind.json.JsonMapper;
 /** Checks policy documents without a server, with the parser of the gateways. */
 @Command(
     name = "policy",
-    description = "Check policy documents before they are used.",
-    synopsisSubcommandLabel = "COMMAND")
-public final class PolicyCommand extends CommandGroup {
+    description = {
+      "Show the first mistake of each statement in a policy document.",
+      "",
+      "The exit status is 0 if there is none, otherwise 1. No server is needed.",
+      ""
+    })
+public final class PolicyCommand implements Callable<Integer> {
   private static final JsonMapper JSON = new JsonMapper();
   private static final String VERSION_WITH_VARIABLES = "2012-10-17";
 
-  @Command(
-      name = "check",
-      description = {
-        "Show the first mistake of each statement in a policy document.",
-        "",
-        "The exit status is 0 if there is none, otherwise 1. No server is needed.",
-        ""
-      })
-  int check(
-      @Parameters(paramLabel = "FILE", description = "The policy document.") Path file,
-      @Option(
-              names = "--kind",
-              paramLabel = "KIND",
-              defaultValue = "IDENTITY",
-              description =
-                  "Use of the policy: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}, for"
-                      + " users, groups and roles).")
-          PolicyKind kind)
-      throws IOException {
+  @Parameters(paramLabel = "FILE", description = "The policy document.")
+  private Path file;
+
+  @Option(
+      names = "--kind",
+      paramLabel = "KIND",
+      defaultValue = "IDENTITY",
+      description =
+          "Use of the policy: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}, for"
+              + " users, groups and roles).")
+  private PolicyKind kind;
+
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws IOException {
     var mistakes = mistakes(kind, Files.readString(file));
-    mistakes.forEach(mistake -> print("%s: %s%n".formatted(file, mistake)));
+    var out = spec.commandLine().getOut();
+    mistakes.forEach(mistake -> out.println(file + ": " + mistake));
     if (mistakes.isEmpty()) {
-      print("%s: no mistakes%n".formatted(file));
+      out.println(file + ": no mistakes");
     }
     return mistakes.isEmpty() ? 0 : 1;
   }

@@ -1,2 +1,5 @@
-/** The commands {@code ninebark user}, {@code account}, {@code policy} and {@code doctor}. */
+/**
+ * The commands {@code ninebark user}, {@code account}, {@code check policy} and {@code check
+ * proxy}.
+ */
 package ninebark.deploy.admin.user;

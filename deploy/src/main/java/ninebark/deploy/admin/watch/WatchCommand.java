@@ -44,8 +44,8 @@ import tools.jackson.databind.json.JsonMapper;
           + " its own end, for up to a day; that changes are missing is said.",
       "",
       "Examples:",
-      "  ninebark watch s3://photos/2026/",
-      "  ninebark watch s3://photos --json --position photos.position | ./make-thumbnails",
+      "  ninebark bucket watch s3://photos/2026/",
+      "  ninebark bucket watch s3://photos --json --position photos.position | ./make-thumbnails",
       ""
     })
 public final class WatchCommand implements Callable<Integer> {

@@ -1,2 +1,2 @@
-/** The command {@code ninebark watch}. */
+/** The command {@code ninebark bucket watch}. */
 package ninebark.deploy.admin.watch;

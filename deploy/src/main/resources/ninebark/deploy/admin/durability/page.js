@@ -20,7 +20,7 @@ const VIEWS = {
   rebuild: [calculated(rebuildView), texts => commandLine('durability --explain', {...texts, repair: ''}, STRIPE_OPTIONS)],
   nines: [calculated(ninesView), texts => commandLine('durability', texts, FLEET_OPTIONS)],
   fleet: [calculated(fleetView), texts => commandLine('durability', texts, FLEET_OPTIONS)],
-  availability: [calculated(availabilityView), texts => commandLine('availability', texts, AVAILABILITY_OPTIONS)],
+  availability: [calculated(availabilityView), texts => commandLine('durability availability', texts, AVAILABILITY_OPTIONS)],
   mistakes: [(_, section) => section.querySelector('.results').innerHTML ||= mistakesView(), () => 'ninebark durability --common-mistakes'],
 };
 

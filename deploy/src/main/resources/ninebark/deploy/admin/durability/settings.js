@@ -143,5 +143,5 @@ function commandLine(command, texts, names) {
   const isNeeded = name => name === 'scheme' || name === 'az' || isChanged(texts, name) && !unused.includes(name);
   const value = name => texts[name] ?? SETTINGS[name].byDefault;
   return ['ninebark', command, ...names.filter(isNeeded).map(name => name === 'no-priority' ? `--${name}`
-    : `--${name} ${value(name).includes('(') ? `'${value(name)}'` : value(name)}`)].join(' ');
+    : `--${name === 'az' ? 'azs' : name} ${value(name).includes('(') ? `'${value(name)}'` : value(name)}`)].join(' ');
 }

@@ -45,7 +45,7 @@ class DurabilityCommandTest {
 
   @Test
   void the_options_of_the_help_example_give_a_claim() {
-    var run = run("--scheme rs:6,2 --az 2/2/2/2 --afr 1.6 --repair 6h");
+    var run = run("--scheme rs:6,2 --azs 2/2/2/2 --afr 1.6 --repair 6h");
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
     assertThat(run.out())
@@ -82,7 +82,7 @@ class DurabilityCommandTest {
   void every_option_appears_in_the_claim() {
     var run =
         run(
-            "--scheme rs:5,4 --az 3 --afr 2 --detect 10m --queue 5m --disk 8TB --peers 50 --bw"
+            "--scheme rs:5,4 --azs 3 --afr 2 --detect 10m --queue 5m --disk 8TB --peers 50 --bw"
                 + " 10MB --repair-order serial --repair-spread lognormal:1 --batch 10%:5"
                 + " --corruption 1e-4 --scrub 7d --az-loss-rate 1e-4 --az-repair 3d --urgent 30m --nodes 90"
                 + " --groups 270 --lost-nodes 7 --events 0.02 --floor 1e-9 --ack 8 --objects 1e6"
@@ -130,7 +130,7 @@ class DurabilityCommandTest {
   void a_wide_code_gets_finite_figures(String scheme) {
     var run =
         run(
-            "--method all --explain --corruption 1e-4 --read-errors 1e-15 --az 5 --az-loss-rate 1e-4 --nodes 2000 --lost-nodes 9 --scheme "
+            "--method all --explain --corruption 1e-4 --read-errors 1e-15 --azs 5 --az-loss-rate 1e-4 --nodes 2000 --lost-nodes 9 --scheme "
                 + scheme);
     assertThat(run.err()).isEmpty();
     assertThat(run.out())
@@ -156,7 +156,7 @@ class DurabilityCommandTest {
 
   @Test
   void compare_prints_one_row_per_scheme() {
-    var run = run("compare rs:6,2 rs:5,4 3x --az 3 --az-loss-rate 1e-3");
+    var run = run("compare rs:6,2 rs:5,4 3x --azs 3 --az-loss-rate 1e-3");
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
     assertThat(run.out().lines().map(String::strip).toList())
@@ -184,9 +184,9 @@ class DurabilityCommandTest {
           """
           --scheme raid6                 | expected a scheme such as rs:6,2
           --scheme rs:6                  | expected 2 numbers after 'rs', found 1 in 'rs:6'
-          --az 3/3/3                     | RS(6,2) has 8 shards, but the AZs 3/3/3 hold 9
-          --az three                     | expected --az as shards per AZ (2/2/2/2) or a number of AZs (4), found 'three'
-          --az-loss-rate 1e-4                      | --az-loss-rate: expected --az as well
+          --azs 3/3/3                     | RS(6,2) has 8 shards, but the AZs 3/3/3 hold 9
+          --azs three                     | expected --azs as shards per AZ (2/2/2/2) or a number of AZs (4), found 'three'
+          --az-loss-rate 1e-4                      | --az-loss-rate: expected --azs as well
           --repair 6x                    | found '6x', expected a duration such as
           --repair 0h                    | repair time must be more than zero
           --repair 6h --peers 9          | --repair is the whole repair time
@@ -231,7 +231,7 @@ class DurabilityCommandTest {
         .containsPattern("majority of 3 AZs +3e-6 ")
         .contains("one pair of customers in 28");
     for (var line :
-        List.of("--az-up 101", "--shared 200", "--az 11", "--gateways 0", "--cells 1")) {
+        List.of("--az-up 101", "--shared 200", "--azs 11", "--gateways 0", "--cells 1")) {
       var refused = run(new AvailabilityCommand(), line);
       assertThat(refused.exitCode()).as(line).isEqualTo(2);
       assertThat(refused.err()).as(line).contains(": found ", ", expected ");

@@ -69,10 +69,10 @@ class SimulatedDurabilityTest {
           1.2 | scheme=3+1 afr=30 groups=10 objects=5000 batch=0.1:5 corruption=0.002
           1.5 | scheme=4+2 afr=150 repair-order=serial corruption=0.003
           1.5 | scheme=lrc:4,2,1 afr=300 corruption=0.005
-          1.2 | scheme=4+2 afr=20 az=2/2/2 az-loss-rate=0.2 groups=3
-          1.2 | scheme=4+2 afr=20 az=3/2/1 az-loss-rate=0.1 corruption=0.002
-          1.2 | scheme=4+2 afr=20 az=2/2/2 az-loss-rate=0.2 read-errors=1e-10
-          1.5 | scheme=3+3 afr=50 az=2/2/2 az-loss-rate=0.4 corruption=0.005
+          1.2 | scheme=4+2 afr=20 azs=2/2/2 az-loss-rate=0.2 groups=3
+          1.2 | scheme=4+2 afr=20 azs=3/2/1 az-loss-rate=0.1 corruption=0.002
+          1.2 | scheme=4+2 afr=20 azs=2/2/2 az-loss-rate=0.2 read-errors=1e-10
+          1.5 | scheme=3+3 afr=50 azs=2/2/2 az-loss-rate=0.4 corruption=0.005
           1.5 | scheme=4+2 afr=10 groups=6 nodes=15 lost-nodes=3 events=0.2
           1.5 | scheme=4+2 afr=20 groups=3 nodes=10 lost-nodes=2 events=0.3 read-errors=1e-10
           """)
@@ -164,10 +164,10 @@ class SimulatedDurabilityTest {
 
     Losses simulate(List<Group> groups) {
       var disasters = new ArrayList<Disaster>();
-      if (options.containsKey("az")) {
+      if (options.containsKey("azs")) {
         disasters.add(
             new Disaster(
-                Drive::az, 1, number("az-loss-rate") * numbers("az").length, years("az-repair")));
+                Drive::az, 1, number("az-loss-rate") * numbers("azs").length, years("az-repair")));
       }
       if (options.containsKey("lost-nodes")) {
         disasters.add(
@@ -205,7 +205,7 @@ class SimulatedDurabilityTest {
         Collections.shuffle(drives, random);
         return drives.subList(0, width);
       }
-      var shardsPerAz = options.containsKey("az") ? numbers("az") : new double[] {width};
+      var shardsPerAz = options.containsKey("azs") ? numbers("azs") : new double[] {width};
       for (int az = 0; az < shardsPerAz.length; az++) {
         for (int i = 0; i < shardsPerAz[az]; i++) {
           drives.add(

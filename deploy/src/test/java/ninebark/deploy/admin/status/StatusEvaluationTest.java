@@ -818,7 +818,7 @@ class StatusEvaluationTest {
     assertThat(evaluated().health()).isEqualTo(Finding.Level.OK);
     assertThat(evaluated().findings())
         .extracting(Finding::remedy)
-        .containsExactly("ninebark keys backup FILE");
+        .containsExactly("ninebark keys root backup FILE");
   }
 
   /**

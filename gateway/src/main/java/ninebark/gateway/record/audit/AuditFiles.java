@@ -135,7 +135,7 @@ public final class AuditFiles implements AutoCloseable {
             () ->
                 new IOException(
                     path
-                        + ": the last line is damaged; run 'ninebark audit verify', then move the"
+                        + ": the last line is damaged; run 'ninebark check audit', then move the"
                         + " folder away to begin a new log"));
   }
 

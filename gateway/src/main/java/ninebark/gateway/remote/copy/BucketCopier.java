@@ -224,7 +224,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
     }
     var removal =
         setting == BucketSetting.QUOTA
-            ? "ninebark quota remove " + place.bucket()
+            ? "ninebark bucket quota remove " + place.bucket()
             : aws(setting.removal(), place.bucket());
     return Optional.of(
         expected.isEmpty()
@@ -337,7 +337,7 @@ public record BucketCopier(S3Client from, S3Client to, PublicPolicies publicPoli
       case REPLICATION -> "copy the bucket regularly, for example with rclone sync";
       case LOGGING -> "use the audit log: deploy/docs/operations/AUDIT.md";
       case QUOTA ->
-          "ninebark quota set %s %s"
+          "ninebark bucket quota set %s %s"
               .formatted(place.bucket(), BucketSetting.QUOTA.meaning(document));
       case VERSIONING,
           OBJECT_LOCK,

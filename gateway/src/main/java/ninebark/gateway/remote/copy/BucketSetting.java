@@ -172,7 +172,7 @@ public enum BucketSetting {
     };
   }
 
-  /** Returns the limits as options of 'ninebark quota set'. */
+  /** Returns the limits as options of 'ninebark bucket quota set'. */
   private static String quota(Object json) {
     long bytes = limit(json, "quota", "size");
     long objects = limit(json, "objects");

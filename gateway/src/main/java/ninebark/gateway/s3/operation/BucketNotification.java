@@ -55,7 +55,7 @@ record BucketNotification(Backend backend) {
             arn,
             "A specified destination ARN does not exist or is not well-formed: %s. The operator"
                     .formatted(arn)
-                + " declares destinations by 'ninebark events add' or in the configuration.");
+                + " declares destinations by 'ninebark bucket events add' or in the configuration.");
       }
     }
     if (!request.headers().first(SKIP_VALIDATION).orElse("").equalsIgnoreCase("true")) {
@@ -98,7 +98,7 @@ record BucketNotification(Backend backend) {
         throw refused(
             arn,
             ("Unable to validate the following destination configurations: %1$s failed its"
-                    + " test. The operator finds the reason by 'ninebark events test %1$s'.")
+                    + " test. The operator finds the reason by 'ninebark bucket events test %1$s'.")
                 .formatted(arn));
       }
     }

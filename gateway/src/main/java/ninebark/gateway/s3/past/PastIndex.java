@@ -54,7 +54,7 @@ public record PastIndex(Index index, Instant moment, ClusterClock clock)
     var kept = kept(backend, bucket, prefix);
     if (kept.isPresent() && moment.isBefore(now.minus(kept.get()))) {
       throw S3Error.INVALID_REQUEST.because(
-          "Bucket %s no longer has all versions of %s: its lifecycle rules delete them after %d days. Use a later time, or only keys to which no such rule applies, as in 'ninebark restore s3://%s/PREFIX --at TIME'."
+          "Bucket %s no longer has all versions of %s: its lifecycle rules delete them after %d days. Use a later time, or only keys to which no such rule applies, as in 'ninebark bucket rewind s3://%s/PREFIX --at TIME'."
               .formatted(bucket.name(), moment, kept.get().toDays(), bucket.name()));
     }
     var clock = backend.query(new Query.ReadClock());

@@ -66,13 +66,13 @@ public final class MinioApi {
       Map.ofEntries(
           Map.entry("service", "stop or restart the process by its service manager"),
           Map.entry("update", "install the new version's package"),
-          Map.entry("heal", "ninebark scrub start"),
+          Map.entry("heal", "ninebark disk scrub start"),
           Map.entry("background-heal", "ninebark status"),
           Map.entry("config", "edit the configuration file; 'ninebark config' checks it"),
           Map.entry("get-config", "ninebark config"),
           Map.entry("set-config", "edit the configuration file; 'ninebark config' checks it"),
           Map.entry("pools", "ninebark disk drain"),
-          Map.entry("rebalance", "ninebark rebalance"),
+          Map.entry("rebalance", "ninebark disk rebalance"),
           Map.entry("idp", "aws iam create-open-id-connect-provider"),
           Map.entry("metrics", "the address /metrics of the admin listener"));
 

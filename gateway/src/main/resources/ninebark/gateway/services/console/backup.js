@@ -5,7 +5,7 @@ import {useState} from './preact.js';
 
 const REFRESH_SECONDS = 5;
 
-/** Returns a time in UTC, as `restore --at` takes it. */
+/** Returns a time in UTC, as `bucket rewind` takes it. */
 const utc = instant => `${new Date(instant).toISOString().slice(0, 19)}Z`;
 
 /** The backup: how current it is, its check, and the restore points that it keeps. */

@@ -68,7 +68,7 @@ function List() {
         ] : []),
         {name: 'created', number: true, of: bucket => time(valueOf(bucket, 'CreationDate'))},
       ]} />
-      ${mayReadUse && html`<${Source} command="quota show" />`}`}<//></section>
+      ${mayReadUse && html`<${Source} command="bucket quota show" />`}`}<//></section>
     ${isCreating && html`<${Create} onClose=${() => setCreating(false)} />`}`;
 }
 

@@ -271,7 +271,7 @@ function Repair({repair, disks}) {
     ${restoring.length > 0 && html`<dt>disks</dt><dd>${count(restoring.length, 'disk')} being restored${last > 0 && `, ready in ${span(last)}`}</dd>`}
     ${repair.networkEvent && html`<dt>suspended</dt><dd>So many disks went offline at once that the network is the likely cause.</dd>`}
     <dt>done</dt><dd>${count(repair.repairedShards, 'shard')} since the start</dd>
-  </dl><${Source} command="scrub status" metrics=${['repair_queue', 'repair_shards_total']} /></section>`;
+  </dl><${Source} command="disk scrub status" metrics=${['repair_queue', 'repair_shards_total']} /></section>`;
 }
 
 function WorkButton({path, children, onChange}) {
@@ -294,7 +294,7 @@ function Scrub({scrub, mayWork, onChange}) {
       ${open.length > 0 && !scrub.pausedUntil && html`<dt>expected end</dt><dd>${ago(finish)}, at the latest</dd>`}
       <dt>damage</dt><dd>${sum('damaged') ? `${count(sum('damaged'), 'shard')}, repaired from the others` : 'none found'}</dd>
       ${Number.isFinite(oldest) && html`<dt>all data verified</dt><dd>since ${time(oldest)}</dd>`}
-    </dl><${Source} command="scrub status" metrics=${['scrub_bytes_total', 'scrub_damaged_total']} /></section>`;
+    </dl><${Source} command="disk scrub status" metrics=${['scrub_bytes_total', 'scrub_damaged_total']} /></section>`;
 }
 
 function Rebalancing({list, mayWork, onChange}) {
@@ -309,7 +309,7 @@ function Rebalancing({list, mayWork, onChange}) {
       ${list.movingGroups > 0 && html`<dt>expected end</dt><dd>${end ? ago(end) : 'being estimated'}</dd>`}
       ${Object.entries(list.waiting).map(([reason, groups]) => html`<dt>waiting</dt><dd>${count(groups, 'placement group')}: ${reason}</dd>`)}
       <dt>moved</dt><dd>${bytes(list.movedBytes)} since the start</dd>
-    </dl><${Source} command="rebalance status" metrics=${['rebalance_groups', 'rebalance_bytes_total']} /></section>`;
+    </dl><${Source} command="disk rebalance status" metrics=${['rebalance_groups', 'rebalance_bytes_total']} /></section>`;
 }
 
 function Replicas({replicas}) {

@@ -76,7 +76,7 @@ export default function Events({bucket}) {
       <div class="head"><p class="quiet">Rules notify web servers and queues when objects change.</p>
         ${mayChange && !hasNone && html`<button class="primary" onClick=${() => setEdited({index: rules.length, rule: NEW_RULE})}>New rule</button>`}</div>
       ${rules.length === 0 && html`<section class="panel"><p class="quiet">No rules: no events are sent.</p>
-        ${hasNone && html`<p>A rule needs a destination, and this store has none yet. Declare one with <code>ninebark events add NAME URL</code>.</p>`}</section>`}
+        ${hasNone && html`<p>A rule needs a destination, and this store has none yet. Declare one with <code>ninebark bucket events add NAME URL</code>.</p>`}</section>`}
       ${rules.length > 0 && html`<div class="rules">${rules.map((rule, index) => html`<section class="panel" key=${index}>
         <h2>${rule.id}</h2>
         <p class="quiet">${subject(rule)}</p>
@@ -106,7 +106,7 @@ function Deliveries({bucket, mayTest}) {
       {name: 'behind by', number: true, of: one => span(one.delaySeconds)},
       ...mayTest ? [{name: '', number: true, of: one => html`<button class="small" aria-label=${`Test ${one.consumer}`} onClick=${() => test(one)}>Test</button>`}] : [],
     ]} />`}<//>
-    <${Source} command="events status" />
+    <${Source} command="bucket events status" />
   </section>`;
 }
 

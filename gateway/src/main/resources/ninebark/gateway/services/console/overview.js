@@ -163,6 +163,6 @@ function Work({status: {work, disks}}) {
       <dt>workers</dt><dd>${workers.length} running; ${failing.length ? count(failing.length, 'is failing', 'are failing') : 'none is failing'}
         ${failing.map(([name, {failure}]) => html`<p><${State} level="warning"><strong>${name}</strong> has failed for ${span(failure.seconds)}, and is retried: ${failure.reason}<//></p>`)}</dd>
     </dl>
-    <${Source} command="scrub status" metrics=${['repair_queue', 'scrub_oldest_verification_timestamp_seconds']} />
+    <${Source} command="disk scrub status" metrics=${['repair_queue', 'scrub_oldest_verification_timestamp_seconds']} />
   </section>`;
 }

@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 
 @Tag("gate")
 @Tag("split")
-class RestoreCommandTest {
+class RewindCommandTest {
   @TempDir Path data;
 
   private static void put(S3Client s3, String key, String text) {
@@ -31,7 +31,8 @@ class RestoreCommandTest {
   }
 
   private String restore(int exitCode, String... more) {
-    var arguments = new ArrayList<>(List.of("restore", "s3://photos", "--data", data.toString()));
+    var arguments =
+        new ArrayList<>(List.of("bucket", "rewind", "s3://photos", "--data", data.toString()));
     arguments.addAll(List.of(more));
     return CommandOutput.printed(exitCode, arguments.toArray(String[]::new));
   }

@@ -1,16 +1,12 @@
-package ninebark.deploy.admin.restore;
+package ninebark.deploy.admin.rewind;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import ninebark.deploy.admin.backup.ArchiveOptions;
-import ninebark.deploy.admin.backup.RestorePointOption;
 import ninebark.deploy.admin.client.GatewayOptions;
-import ninebark.deploy.admin.recover.HoldDialog;
 import ninebark.deploy.setup.text.PastMoment;
 import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.client.S3Client;
@@ -29,25 +25,24 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Brings the objects of a bucket back to what they were at a moment, or restores a backup. */
+/** Brings the objects of a bucket back to what they were at a moment. */
 @Command(
-    name = "restore",
+    name = "rewind",
     description = {
-      "Bring a bucket, or a part of it, back to an earlier point in time; or restore a backup.",
+      "Bring a bucket, or a part of it, back to an earlier point in time.",
       "",
       "Objects that were changed or deleted since get their former content and metadata. Newer ones"
           + " stay, or get a delete marker with --delete. No bytes are copied, and every version"
-          + " stays, so a later restore undoes this restore. The bucket must have had versioning then.",
+          + " stays, so you can undo this by rewinding again. The bucket must have had versioning then.",
       "",
-      "With --from, this restores a backup into the server on this machine: everything, a bucket or a prefix, from any restore point. Objects that exist here are kept. If the restore is interrupted, repeat the command. Afterwards, lifecycle rules and all that sends data wait for 'ninebark recover resume'. After the loss of a store, use 'ninebark recover store'.",
+      "To restore objects from a backup, use 'ninebark backup restore'.",
       "",
       "Examples:",
-      "  ninebark restore s3://photos/2026/ --at '10 min ago' --dry-run",
-      "  ninebark restore s3://photos --at 2026-12-24T18:30:00",
-      "  ninebark restore --from https://s3.example.org/backup --from-profile b --key root.key",
+      "  ninebark bucket rewind s3://photos/2026/ --at '10 min ago' --dry-run",
+      "  ninebark bucket rewind s3://photos --at 2026-12-24T18:30:00",
       ""
     })
-public final class RestoreCommand implements Callable<Integer> {
+public final class RewindCommand implements Callable<Integer> {
   private static final String SCHEME = "s3://";
 
   /** Lines that are printed before a question. */
@@ -57,12 +52,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "s3://BUCKET[/PREFIX]",
-      arity = "0..1",
       description = "The bucket, and the beginning of the names of the objects.")
   private String address = "";
 
   @Option(
       names = "--at",
+      required = true,
       paramLabel = "TIME",
       description =
           "The point in time: '10 min ago', '2 d ago', or a time such as 2026-12-24T18:30:00.")
@@ -82,50 +77,11 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--yes", description = "Start without a question.")
   private boolean yes;
 
-  @Option(
-      names = "--overwrite",
-      description =
-          "With --from: replace the objects, settings and users that differ here, and unreadable data. Without it, they are only named.")
-  private boolean overwrite;
-
-  @Option(
-      names = "--take-over",
-      description =
-          "With --tier: leave the data there, and make it a tier of this store. The store that wrote it stops doing so.")
-  private boolean takesOver;
-
-  @Mixin private ArchiveOptions backup;
-  @Mixin private RestorePointOption restorePoint;
   @Mixin private GatewayOptions gateway;
   @Spec private CommandSpec spec;
 
-  private final Map<String, String> environment;
-
-  public RestoreCommand() {
-    this(System.getenv());
-  }
-
-  /**
-   * @param environment the variables that may contain the access key of a backup
-   */
-  public RestoreCommand(Map<String, String> environment) {
-    this.environment = environment;
-  }
-
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (backup.tier().isPresent() ? !backup.isPresent() : takesOver) {
-      throw invalid("expected --from with the address of a remote tier, and --tier with its name");
-    }
-    if (backup.isPresent()) {
-      return restoreBackup();
-    }
-    if (overwrite) {
-      throw invalid("--overwrite: expected --from with a backup");
-    }
-    if (time.isEmpty()) {
-      throw invalid("expected --at with a point in time, or --from with a backup");
-    }
     if (!address.startsWith(SCHEME) || address.length() == SCHEME.length()) {
       throw invalid("expected s3://BUCKET or s3://BUCKET/PREFIX, found '" + address + "'");
     }
@@ -176,26 +132,6 @@ public final class RestoreCommand implements Callable<Integer> {
   private int reportNothing(PastBucket past, Counts counts) {
     report("Nothing to restore to " + past.moment() + newerStay(counts) + ".");
     return CommandLine.ExitCode.OK;
-  }
-
-  private int restoreBackup() throws IOException, InterruptedException {
-    if (delete || dryRun) {
-      throw invalid(
-          "--delete and --dry-run do not work together with --from. To see what a backup contains, run 'ninebark archive list'");
-    }
-    var scope = restorePoint.addTo(ArchiveOptions.scope(address, time));
-    var loss =
-        "--overwrite destroys what differs from the backup; a restore without it names that.";
-    if (overwrite && !yes && !Terminal.confirms(loss + " Start?")) {
-      report(loss + " Nothing was changed: add --yes to start.");
-      return CommandLine.ExitCode.SOFTWARE;
-    }
-    var server = gateway.localAdmin();
-    var hold = new HoldDialog(server, this::report);
-    hold.requireSupport();
-    int exitCode = backup.restore(server, environment, scope, overwrite, takesOver, this::report);
-    hold.remind();
-    return exitCode;
   }
 
   private CommandLine.ParameterException invalid(String problem) {

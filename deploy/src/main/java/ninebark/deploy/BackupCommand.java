@@ -1,4 +1,4 @@
-package ninebark.deploy.admin.backup;
+package ninebark.deploy;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -7,6 +7,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ninebark.deploy.admin.backup.ArchiveOptions;
+import ninebark.deploy.admin.backup.BackupEndpoints;
+import ninebark.deploy.admin.backup.BackupView;
+import ninebark.deploy.admin.backup.JobOutput;
+import ninebark.deploy.admin.backup.MomentsView;
+import ninebark.deploy.admin.backup.OfflineCommand;
+import ninebark.deploy.admin.backup.ProviderOptions;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.client.CommandGroup;
@@ -28,9 +35,10 @@ import picocli.CommandLine.Option;
 /** {@code ninebark backup}: backs up the whole store to a provider. */
 @Command(
     name = "backup",
-    description = "Back up all objects, users and settings to any S3 store.",
+    subcommands = {RestoreCommand.class, OfflineCommand.class},
+    description = "Back up all objects, users and settings to any S3 store, and restore them.",
     synopsisSubcommandLabel = "COMMAND")
-public final class BackupCommand extends CommandGroup {
+final class BackupCommand extends CommandGroup {
 
   private static final Duration MIN_KEEP = Duration.ofHours(1);
   private static final long DEFAULT_SAMPLE_BYTES = 1L << 30;
@@ -38,14 +46,14 @@ public final class BackupCommand extends CommandGroup {
 
   private final Map<String, String> environment;
 
-  public BackupCommand() {
+  BackupCommand() {
     this(System.getenv());
   }
 
   /**
    * @param environment the variables that may contain an access key of the provider
    */
-  public BackupCommand(Map<String, String> environment) {
+  BackupCommand(Map<String, String> environment) {
     this.environment = environment;
   }
 

@@ -20,50 +20,31 @@ import ninebark.storagenode.DataCipher;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
-/** {@code ninebark archive}: reads a backup without a server. */
+/** {@code ninebark backup offline}: reads a backup without a server. */
 @Command(
-    name = "archive",
+    name = "offline",
     description = "Read a backup without a server, with the saved root key.",
     synopsisSubcommandLabel = "COMMAND")
-public final class ArchiveCommand extends CommandGroup {
+public final class OfflineCommand extends CommandGroup {
   private long problemCount;
   private long objectCount;
   private long extractedCount;
   private final Map<String, String> environment;
 
-  public ArchiveCommand() {
+  public OfflineCommand() {
     this(System.getenv());
   }
 
   /**
    * @param environment the variables that may contain an access key of the provider
    */
-  public ArchiveCommand(Map<String, String> environment) {
+  public OfflineCommand(Map<String, String> environment) {
     this.environment = environment;
   }
 
-  /** The objects to read. */
-  static final class Choice {
-    @Parameters(
-        paramLabel = "s3://BUCKET[/PREFIX]",
-        arity = "0..1",
-        description = "Only these objects (default: all).")
-    private String objects = "";
-
-    @Option(
-        names = "--at",
-        paramLabel = "TIME",
-        description = "A point in time, such as '2 d ago' (default: the newest restore point).")
-    private String time = "";
-
-    @Mixin private ArchiveOptions archive;
-    @Mixin private RestorePointOption restorePoint;
-  }
-
   @Command(name = "list", description = "List the objects that were current at a restore point.")
-  int list(@Mixin Choice choice) throws IOException {
+  int list(@Mixin ArchiveChoice choice) throws IOException {
     read(
         choice,
         (_, object) ->
@@ -86,7 +67,7 @@ public final class ArchiveCommand extends CommandGroup {
               paramLabel = "DIR",
               description = "Gets a folder for each bucket.")
           Path folder,
-      @Mixin Choice choice)
+      @Mixin ArchiveChoice choice)
       throws IOException {
     read(
         choice,
@@ -141,12 +122,14 @@ public final class ArchiveCommand extends CommandGroup {
     return JobOutput.end(problemCount, this::report);
   }
 
-  private void read(Choice choice, BiConsumer<ArchiveFiles, ArchiveFiles.CurrentObject> visitor)
+  private void read(
+      ArchiveChoice choice, BiConsumer<ArchiveFiles, ArchiveFiles.CurrentObject> visitor)
       throws IOException {
-    try (var provider = new S3Provider(choice.archive.access(environment))) {
+    try (var provider = new S3Provider(choice.archive().access(environment))) {
       var archive =
-          new Archive(provider, new DataCipher(choice.archive.rootKey()), choice.archive.tier());
-      var scope = choice.restorePoint.addTo(ArchiveOptions.scope(choice.objects, choice.time));
+          new Archive(
+              provider, new DataCipher(choice.archive().rootKey()), choice.archive().tier());
+      var scope = choice.scope();
       var files = open(archive, scope);
       report("Reading the state of " + files.time() + ".");
       files.forEach(object -> visitor.accept(files, object));

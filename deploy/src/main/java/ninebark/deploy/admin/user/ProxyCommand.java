@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
 
 /** Finds out what a proxy changes in requests, which then have wrong signatures. */
 @Command(
-    name = "doctor",
+    name = "proxy",
     description = {
       "Check whether clients can reach the store through a proxy.",
       "",
@@ -39,10 +39,10 @@ import picocli.CommandLine.Spec;
           + " form. Uploads of 2 MiB go to a temporary bucket.",
       "",
       "Example:",
-      "  ninebark doctor --endpoint https://s3.example.org",
+      "  ninebark check proxy --endpoint https://s3.example.org",
       ""
     })
-public final class DoctorCommand implements Callable<Integer> {
+public final class ProxyCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** No bucket has this name, because it ends with a dash. */

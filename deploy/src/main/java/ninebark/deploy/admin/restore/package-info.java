@@ -1,2 +1,0 @@
-/** The command {@code ninebark restore}: from a backup, or from earlier versions. */
-package ninebark.deploy.admin.restore;
