@@ -42,6 +42,9 @@ import picocli.CommandLine.Spec;
     versionProvider = Version.class,
     footer = {
       "",
+      "Messages name pages such as deploy/docs/README.md. A package has them in /usr/share/doc/ninebark,",
+      "an archive in its folder doc, and a source checkout in its root.",
+      "",
       "In a source checkout, the launcher also has:",
       "  ./ninebark build     builds (other commands do so when needed)",
       "  ./ninebark test      builds and runs the quick tests",
