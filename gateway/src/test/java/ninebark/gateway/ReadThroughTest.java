@@ -3,7 +3,11 @@ package ninebark.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -354,5 +358,40 @@ class ReadThroughTest {
   void an_address_that_does_not_work_is_refused() {
     assertThatThrownBy(() -> newStore.origins().set(found(), address("wrong")))
         .hasMessageContaining("old store");
+  }
+
+  @Test
+  void a_listing_ends_although_the_old_store_repeats_a_page_of_deleted_objects()
+      throws IOException {
+    put(before, "d/a", "old");
+    after.deleteObject(r -> r.bucket(bucket).key("d/a"));
+    var repeating = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    repeating.createContext(
+        "/",
+        exchange -> {
+          var entries =
+              exchange.getRequestURI().toString().contains("prefix=d")
+                  ? "<IsTruncated>true</IsTruncated><Contents><Key>d/a</Key><ETag>0</ETag><Size>3</Size><LastModified>2026-01-01T00:00:00.000Z</LastModified></Contents>"
+                  : "<CommonPrefixes><Prefix>d/</Prefix></CommonPrefixes>";
+          var page =
+              ("<ListBucketResult>" + entries + "</ListBucketResult>")
+                  .getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(200, page.length);
+          exchange.getResponseBody().write(page);
+          exchange.close();
+        });
+    repeating.start();
+    try {
+      var endpoint = URI.create("http://127.0.0.1:" + repeating.getAddress().getPort());
+      newStore
+          .origins()
+          .set(
+              found(),
+              new Origins.Address(
+                  endpoint, bucket, TestStore.ACCESS_KEY, TestStore.SECRET_KEY, ""));
+      assertThatThrownBy(() -> list("", "/", 10)).hasMessageContaining("takes too long to list");
+    } finally {
+      repeating.stop(0);
+    }
   }
 }

@@ -29,7 +29,8 @@ import ninebark.metadata.VersionListing;
  * <p>The origin is listed first. An object that is copied meanwhile is then on both lists, and
  * never on neither.
  */
-record MergedListing(Index index, OriginClient origin, AccountId owner, Query.ListObjects query) {
+record MergedListing(
+    Index index, OriginClient origin, AccountId owner, Query.ListObjects query, long startNanos) {
   /** Clients give up after about a minute. */
   private static final Duration MAX_DURATION = Duration.ofSeconds(30);
 
@@ -37,7 +38,7 @@ record MergedListing(Index index, OriginClient origin, AccountId owner, Query.Li
   private record Page(List<Listing.Entry> entries, Optional<String> end) {}
 
   Listing page() throws IOException {
-    long start = System.nanoTime();
+
     var after = query.after();
     while (true) {
       var old = missing(originPage(query.prefix(), query.delimiter(), after), after);
@@ -50,13 +51,17 @@ record MergedListing(Index index, OriginClient origin, AccountId owner, Query.Li
         return merged;
       }
       // Everything on the origin's page was deleted here.
-      boolean isFurther = compare(merged.resumeAfter().get(), after) > 0;
-      after = merged.resumeAfter().get();
-      if (!isFurther || System.nanoTime() - start > MAX_DURATION.toNanos()) {
-        throw S3Error.SERVICE_UNAVAILABLE.because(
-            "The old store takes too long to list its objects. Please try again.");
-      }
+      after = advance(after, merged.resumeAfter().get());
     }
+  }
+
+  /** Returns the start of the next page, unless the origin repeats itself or the time is over. */
+  private String advance(String after, String next) {
+    if (compare(next, after) <= 0 || System.nanoTime() - startNanos > MAX_DURATION.toNanos()) {
+      throw S3Error.SERVICE_UNAVAILABLE.because(
+          "The old store takes too long to list its objects. Please try again.");
+    }
+    return next;
   }
 
   private Listing merge(Page old, Page here) {
@@ -173,7 +178,7 @@ record MergedListing(Index index, OriginClient origin, AccountId owner, Query.Li
       if (page.end().isEmpty()) {
         return false;
       }
-      after = page.end().get();
+      after = advance(after, page.end().get());
     }
   }
 }

@@ -32,7 +32,12 @@ public record ReadThroughIndex(Index index, Origins origins, ObjectFetcher fetch
         yield origin.isEmpty()
             ? index.query(query)
             : (R)
-                new MergedListing(index, origin.get(), origins.bucket(list.bucket()).owner(), list)
+                new MergedListing(
+                        index,
+                        origin.get(),
+                        origins.bucket(list.bucket()).owner(),
+                        list,
+                        System.nanoTime())
                     .page();
       }
       case Query.HeadObject(var bucket, var key, var version) -> {
