@@ -127,7 +127,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   private Duration run() throws IOException, InterruptedException {
-    boolean isSoon = true;
+    boolean hasSucceeded = true;
     var all = new HashMap<String, ReplicationTarget>();
     var others = new ArrayList<Bucket>();
     var from = new BucketId(0);
@@ -140,7 +140,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
       for (var bucket : page) {
         from = new BucketId(bucket.id().value() + 1);
         if (bucket.isReplicated()) {
-          isSoon &= copySettings(bucket, all);
+          hasSucceeded &= copySettings(bucket, all);
         }
         if (!bucket.name().equals(SnapshotNames.BUCKET) && !bucket.isHeld()) {
           others.add(bucket);
@@ -150,10 +150,10 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
     identities.set(all.values());
     if (!all.isEmpty()) {
       for (var bucket : others) {
-        isSoon &= startNew(bucket, all);
+        hasSucceeded &= startNew(bucket, all);
       }
     }
-    var least = isSoon ? INTERVAL : LONG_INTERVAL;
+    var least = hasSucceeded ? INTERVAL : LONG_INTERVAL;
     var pause = PAUSE_PER_BUCKET.multipliedBy(others.size());
     return pause.compareTo(least) > 0 ? pause : least;
   }
@@ -164,7 +164,7 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
    */
   private boolean copySettings(Bucket bucket, Map<String, ReplicationTarget> all)
       throws IOException, InterruptedException {
-    boolean isSoon = true;
+    boolean hasSucceeded = true;
     var active = new HashMap<String, XmlElement>();
     rules(bucket, _ -> true).forEach(rule -> active.put(rule.target(), rule.element()));
     for (var target : targets.of(bucket.id())) {
@@ -173,14 +173,14 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
         // The rules of S3's clients replicate only objects.
         if (rule.get().optional("ID").filter(REPLICA_RULE::equals).isPresent()
             && !bucket.isHeld()) {
-          isSoon &= replication.copySettings(bucket, target);
+          hasSucceeded &= replication.copySettings(bucket, target);
         }
         if (target.takesAll()) {
           all.put(target.place(), target);
         }
       }
     }
-    return isSoon;
+    return hasSucceeded;
   }
 
   /**
@@ -334,8 +334,16 @@ public final class ReplicatedBuckets implements Worker.Owner, AutoCloseable {
   }
 
   private void change(Command<Reply.ChangeBucket> command) throws IOException {
-    if (!(index.submit(command) instanceof Reply.ChangeBucket.Changed)) {
-      throw new IOException("it cannot have versioning while it is migrated from another store");
+    switch (index.submit(command)) {
+      case Reply.ChangeBucket.Changed _ -> {}
+      case Reply.ChangeBucket.NoSuchBucket _ -> throw new IOException("it was deleted");
+      case Reply.ChangeBucket.TooManyDocuments(var limit) ->
+          throw new IOException("it has reached the limit of " + limit + " settings");
+      case Reply.ChangeBucket.InvalidBucketState _ ->
+          throw new IOException(
+              command instanceof Command.SetVersioning
+                  ? "it cannot have versioning while it is migrated from another store"
+                  : "its versioning is not enabled");
     }
   }
 
