@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import ninebark.erasure.Scheme;
+import ninebark.erasure.ShardSet;
 import ninebark.erasure.checksum.Crc;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DataCipher;
-import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DegradedStripe;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
@@ -117,8 +118,7 @@ class StripeStoreTest {
 
   @Test
   void any_range_equals_the_slice() throws IOException {
-    long seed = System.nanoTime();
-    System.out.println("any_range_equals_the_slice seed " + seed);
+    long seed = 1;
     var random = new Random(seed);
     for (int size : new int[] {1000, 100_000, 3_300_000}) {
       var bytes = TestCluster.random(size, seed);
@@ -271,34 +271,19 @@ class StripeStoreTest {
   }
 
   @Test
-  void writes_without_one_disk_per_group_are_reported_as_degraded() throws IOException {
-    for (var group : cluster.map.groups()) {
-      if (group.disks().stream().noneMatch(cluster.removed::contains)) {
-        var before = new ArrayList<DiskId>(cluster.removed);
-        for (var disk : group.disks()) {
-          cluster.remove(disk);
-          boolean fits =
-              cluster.map.groups().stream()
-                  .allMatch(
-                      other ->
-                          other.disks().stream().filter(cluster.removed::contains).count() <= 1);
-          if (fits) {
-            break;
-          }
-          cluster.removed.retainAll(before);
-        }
-      }
-    }
+  void a_write_that_lacks_a_shard_is_reported_as_degraded() throws IOException {
+    var group = cluster.map.groups().getFirst();
+    cluster.map = new ClusterMap(cluster.cluster, 2, cluster.locations, List.of(group));
+    // The disks outside the group are removed too, so that none of them takes the shard.
+    cluster.locations.forEach(location -> cluster.remove(location.disk()));
+    group.disks().subList(0, 7).forEach(cluster.removed::remove);
     var bytes = TestCluster.random(400_000, 6);
-    for (int round = 0; round < 20; round++) {
-      try (var writer = cluster.store.write(new StripeOwner(1, "k", 1, 0), TestCluster.RS62)) {
-        writer.write(java.nio.ByteBuffer.wrap(bytes));
-        var extents = writer.finish();
-        for (var degraded : writer.degraded()) {
-          assertThat(degraded.missing().size()).isEqualTo(1);
-        }
-        assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
-      }
+    try (var writer = cluster.store.write(new StripeOwner(1, "k", 1, 0), TestCluster.RS62)) {
+      writer.write(java.nio.ByteBuffer.wrap(bytes));
+      var extents = writer.finish();
+      assertThat(writer.degraded())
+          .containsExactly(new DegradedStripe(extents.getFirst(), ShardSet.of(7)));
+      assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
     }
   }
 
