@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** A selection of tests by their tags. CONTRIBUTING.md explains when a test gets which tag. */
 enum Suite {
@@ -11,6 +12,8 @@ enum Suite {
   QUICK("!gate & !soak", "quick"),
   /** What {@code ./ninebark test --all} adds to {@link #QUICK}. */
   GATE("gate & !soak", "!quick & !soak"),
+  /** The tests of both suites above that concern the files in {@code target/changed-files}. */
+  CHANGED("!soak", "!soak"),
   /** The long tests, and at full length those that have a short form in the gate. */
   SOAK("soak", "soak & !endurance");
 
@@ -19,6 +22,10 @@ enum Suite {
 
   /** The gate installs ISA-L after the quick tests, and repeats these to cover that coder too. */
   private static final String CODEC_TESTS = "ninebark\\.erasure\\.\\w+";
+
+  /** These classes check all sources or documents, without naming them. */
+  private static final List<String> GENERAL_CHECKS =
+      List.of("CommandLinesTest", "LinksTest", "ModuleDependenciesTest", "PlainLanguageTest");
 
   private final String unitTags;
   private final String integrationTags;
@@ -38,7 +45,7 @@ enum Suite {
    */
   List<Job> jobs(Path root) throws IOException {
     var jobs = new ArrayList<Job>();
-    for (var found : TestClass.findAll(root)) {
+    for (var found : this == CHANGED ? concernedByChanges(root) : TestClass.findAll(root)) {
       jobs.add(found.job(false, tags(found), ALL_METHODS));
       if (this == GATE && found.mentions("Tag(\"split\")")) {
         jobs.add(found.job(true, "split & !soak", ALL_METHODS));
@@ -47,6 +54,24 @@ enum Suite {
       }
     }
     return jobs;
+  }
+
+  /** Returns the classes that name a changed file. Each class names at least itself. */
+  private static List<TestClass> concernedByChanges(Path root) throws IOException {
+    var names = new ArrayList<>(GENERAL_CHECKS);
+    for (var file : Files.readAllLines(root.resolve("target/changed-files"))) {
+      var name = Path.of(file).getFileName().toString();
+      // The names of scripts, such as "test", are too common without their slash.
+      names.add(Pattern.quote(name.contains(".") ? name.replace(".java", "") : "/" + name));
+    }
+    var anyName = Pattern.compile("(?:\\b|(?=/))(?:" + String.join("|", names) + ")(?:Test)?\\b");
+    var concerned = new ArrayList<TestClass>();
+    for (var found : TestClass.findAll(root)) {
+      if (anyName.matcher(Files.readString(found.source())).find()) {
+        concerned.add(found);
+      }
+    }
+    return concerned;
   }
 
   private String tags(TestClass found) throws IOException {

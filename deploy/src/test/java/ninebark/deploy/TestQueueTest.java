@@ -127,4 +127,13 @@ class TestQueueTest {
     assertThat(run.exitCode()).isOne();
     assertThat(run.output()).contains("found no test to run");
   }
+
+  @Test
+  void a_changed_file_selects_its_quick_and_slow_tests_and_no_others() throws Exception {
+    Files.writeString(
+        project.resolve("target/changed-files"),
+        "module/src/main/java/sample/Second.java\n.ci/passes\n");
+    assertThat(run("changed", "1/1").output())
+        .contains("FAILED in module/SecondTest: fails", "1 passed, 1 failed, 0 skipped");
+  }
 }
