@@ -38,7 +38,7 @@
     <jackson.version>3.2.2</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
     <jmh.version>1.37</jmh.version>
-    <junit.version>6.1.3</junit.version>
+    <junit.version>5.14.4</junit.version>
     <!-- From 1.10 on it prints text into every test log that is not about tests. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -70,6 +70,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
+    <surefire.version>3.6.1</surefire.version>
     <errorprone.version>2.50.0</errorprone.version>
     <googlejavaformat.version>1.36.0</googlejavaformat.version>
 
@@ -83,6 +84,12 @@
     <ninebark.jvm>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</ninebark.jvm>
     <!-- The output folder of each module. The gate gives Error Prone another one, because it runs beside the tests. -->
     <ninebark.target>target</ninebark.target>
+
+    <!-- The tests that Maven runs by default, which are those of './ninebark test'. The profiles below select more. -->
+    <excludedGroups>gate, soak</excludedGroups>
+    <ninebark.integration-tags>quick</ninebark.integration-tags>
+    <failIfNoTests>true</failIfNoTests>
+    <argLine>${ninebark.jvm} -XX:+EnableDynamicAgentLoading</argLine>
   </properties>
 
   <dependencyManagement>
@@ -528,15 +535,31 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>${surefire.version}</version>
           <configuration>
             <!-- For 'mvn test' and IDEs. './ninebark test' has a queue of its own, in .ci/runner. -->
-            <excludedGroups>gate, soak</excludedGroups>
-            <argLine>${ninebark.jvm} -XX:+EnableDynamicAgentLoading</argLine>
             <systemPropertyVariables>
               <jqwik.database>${project.build.directory}/jqwik</jqwik.database>
             </systemPropertyVariables>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${surefire.version}</version>
+          <configuration>
+            <groups>${ninebark.integration-tags}</groups>
+            <!-- Otherwise the packaged jar would put each library on the class path a second time. -->
+            <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>integration-test</goal>
+                <goal>verify</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -610,4 +633,52 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The tests of the gate. -->
+      <id>all</id>
+      <properties>
+        <excludedGroups>soak</excludedGroups>
+        <ninebark.integration-tags/>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>split-index</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <groups>split</groups>
+                  <!-- Most modules have no test with this tag. -->
+                  <failIfNoTests>false</failIfNoTests>
+                  <reportNameSuffix>split</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <ninebark.store>split</ninebark.store>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs whatever its tags are. -->
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
+  </profiles>
 </project>
