@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import ninebark.metadata.raft.TestGroup;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
@@ -29,6 +31,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
@@ -49,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class PlainRatisTest {
   private final RaftGroupId group = RaftGroupId.randomId();
-  private final HeldStateMachine rows = new HeldStateMachine();
+  private HeldStateMachine rows = new HeldStateMachine();
   @TempDir private Path folder;
   private RaftServer server;
   private RaftServer.Division replica;
@@ -105,6 +108,7 @@ class PlainRatisTest {
             .setServerId(RaftPeerId.valueOf("a"))
             .setGroup(RaftGroup.valueOf(group, peers(members)))
             .setStateMachine(rows)
+            .setOption(RaftStorage.StartupOption.RECOVER)
             .setProperties(properties)
             .build();
     server.start();
@@ -316,6 +320,43 @@ class PlainRatisTest {
       await("a new term", () -> replica.getInfo().getCurrentTerm() == 1);
     }
     await("the lost election", () -> replica.getInfo().isFollower());
+  }
+
+  @Test
+  void a_new_leader_drops_the_old_members_of_an_uncommitted_change() throws Exception {
+    start("a");
+    var change = entry(1, 0, "ab").toBuilder();
+    change.getConfigurationEntryBuilder().addOldPeers(replica.getPeer().getRaftPeerProto());
+    append(entries(1, change.build()));
+    timeOut();
+    var log = replica.getRaftLog();
+    await("the leader's first entry", () -> log.getNextIndex() == 2);
+    assertThat(log.getLastCommittedIndex()).isNegative();
+    assertThat(log.get(1).getConfigurationEntry().getPeersList()).hasSize(2);
+    assertThat(log.get(1).getConfigurationEntry().getOldPeersList()).isEmpty();
+  }
+
+  @Test
+  void a_restart_and_a_vote_sync_neither_the_log_nor_the_folder(@TempDir Path temporary)
+      throws Exception {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc")));
+    stop();
+    var events = temporary.resolve("syncs.jfr");
+    try (var recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold();
+      recording.start();
+      rows = new HeldStateMachine();
+      start("abc");
+      assertThat(replica.getRaftLog().getFlushIndex()).isZero();
+      assertThat(getsVote("c", 1, 0)).isTrue();
+      recording.dump(events);
+    }
+    assertThat(RecordingFile.readAllEvents(events))
+        .map(event -> Path.of(String.valueOf(event.getString("path"))))
+        .filteredOn(path -> path.startsWith(folder))
+        .map(path -> path.getFileName().toString())
+        .containsOnly("raft-meta.tmp");
   }
 
   private void timeOut() throws ReflectiveOperationException {
