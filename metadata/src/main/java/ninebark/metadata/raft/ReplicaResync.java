@@ -45,6 +45,10 @@ final class ReplicaResync {
     return path.resolve("newcomer");
   }
 
+  private static Path joined(IndexFolder folder) {
+    return folder.path().resolve("joined");
+  }
+
   private static Path marker(Path path) {
     return path.resolve("resync");
   }
@@ -80,8 +84,7 @@ final class ReplicaResync {
       HardState.restoreIfMissing(folder, standing.term());
     }
     ChecksummedText.write(
-        folder.path().resolve("joined"),
-        "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
+        joined(folder), "ninebark-joined %d\nindex %d\n".formatted(VERSION, standing.logIndex()));
     if (!standing.isMember()) {
       ChecksummedText.write(
           newcomer(folder.path()),
@@ -119,17 +122,19 @@ final class ReplicaResync {
       return -1;
     } catch (DamagedIndexException _) {
       // A group of two could not repair this file, and "joined" has the same index.
-      return Long.parseLong(
-          ChecksummedText.read(folder.path().resolve("joined"), VERSION, JOINED).group(1));
+      return readJoined(folder);
     }
+  }
+
+  private static long readJoined(IndexFolder folder) throws IOException {
+    return Long.parseLong(ChecksummedText.read(joined(folder), VERSION, JOINED).group(1));
   }
 
   /** Returns true if an earlier replica with this id may have applied this entry. */
   static boolean precedesJoin(IndexFolder folder, long logIndex) throws IOException {
-    var file = folder.path().resolve("joined");
+
     try {
-      return Files.exists(file)
-          && logIndex <= Long.parseLong(ChecksummedText.read(file, VERSION, JOINED).group(1));
+      return Files.exists(joined(folder)) && logIndex <= readJoined(folder);
     } catch (DamagedIndexException _) {
       // No other replica has this file, and this result is always safe.
       return true;
