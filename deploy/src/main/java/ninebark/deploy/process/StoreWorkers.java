@@ -237,6 +237,7 @@ final class StoreWorkers {
                 core.index(),
                 BackgroundLeader.LEASE,
                 core.time()::isOwnClockRight,
+                () -> host.replica().flatMap(SelfRepairingIndex::staysAway).isPresent(),
                 core.creationTimes()::setGcWatermark,
                 meters));
     return backgroundLeader::isHeld;

@@ -38,25 +38,37 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
 
   private static final int RENEWALS_PER_LEASE = 3;
 
+  /** An offer lasts for so many rounds, in which each other gateway asks for the lease. */
+  private static final int OFFER_ROUNDS = 2;
+
+  /** Rounds until an offer is repeated, because each interrupts the work. */
+  private static final int ROUNDS_PER_OFFER = 100;
+
   private final UUID self = UUID.randomUUID();
   private final Index index;
   private final Duration lease;
   private final BooleanSupplier mayLead;
+  private final BooleanSupplier isImpaired;
   private final LongConsumer gcWatermark;
   private final BackgroundLoop loop;
 
   /** On the steady clock of this process, counted from before the request to the index. */
   private volatile long heldUntilNanos = System.nanoTime();
 
+  /** Rounds since this process began an offer that no other has taken. Used by the loop. */
+  private int roundsSinceOffer = ROUNDS_PER_OFFER;
+
   private BackgroundLeader(
       Index index,
       Duration lease,
       BooleanSupplier mayLead,
+      BooleanSupplier isImpaired,
       LongConsumer gcWatermark,
       MeterRegistry meters) {
     this.index = index;
     this.lease = lease;
     this.mayLead = mayLead;
+    this.isImpaired = isImpaired;
     this.gcWatermark = gcWatermark;
     Gauge.builder(
             "ninebark.background.leader",
@@ -72,14 +84,18 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
   /**
    * Starts to request the lease whenever this process may lead. The receiver gets the current GC
    * watermark repeatedly.
+   *
+   * @param isImpaired true while this machine is much slower than the others
    */
   public static BackgroundLeader start(
       Index index,
       Duration lease,
       BooleanSupplier mayLead,
+      BooleanSupplier isImpaired,
       LongConsumer gcWatermark,
       MeterRegistry meters) {
-    var backgroundLeader = new BackgroundLeader(index, lease, mayLead, gcWatermark, meters);
+    var backgroundLeader =
+        new BackgroundLeader(index, lease, mayLead, isImpaired, gcWatermark, meters);
     backgroundLeader.loop.start();
     return backgroundLeader;
   }
@@ -90,7 +106,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
 
   private Duration runOnce() {
     try {
-      if (mayLead.getAsBoolean()) {
+      if (mayLead.getAsBoolean() && !offersLease()) {
         renew();
       } else {
         release();
@@ -101,6 +117,19 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
       LOG.debug("the lease was not renewed", offline);
     }
     return renewalInterval();
+  }
+
+  /**
+   * Returns true while an impaired holder leaves the lease to the others. If none takes it, the
+   * holder goes on, because it may be the only gateway.
+   */
+  private boolean offersLease() {
+    if (roundsSinceOffer < ROUNDS_PER_OFFER) {
+      roundsSinceOffer++;
+    } else if (isHeld() && isImpaired.getAsBoolean()) {
+      roundsSinceOffer = 0;
+    }
+    return roundsSinceOffer < OFFER_ROUNDS;
   }
 
   private Duration renewalInterval() {
@@ -121,6 +150,7 @@ public final class BackgroundLeader implements Worker.Owner, AutoCloseable {
       }
       case Reply.AcquireLease.HeldByAnother(var holder) -> {
         heldUntilNanos = requestedNanos;
+        roundsSinceOffer = ROUNDS_PER_OFFER;
         if (before) {
           LOG.info("background leader: another process has taken over");
         }

@@ -128,6 +128,9 @@ public final class PartitionBalancer {
     }
     var partition = rows.get(successor.get().position()).partition().orElseThrow();
     try (var group = groups.connect(partition.group())) {
+      if (group.staysAway(successor.get().replica())) {
+        return Optional.empty();
+      }
       group.transferLeadership(successor.get().replica());
     }
     return Optional.of(

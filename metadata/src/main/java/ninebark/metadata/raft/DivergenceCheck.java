@@ -5,16 +5,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import ninebark.metadata.FailedCommands;
 import ninebark.metadata.Query;
-import ninebark.metadata.message.QueryFormat;
-import ninebark.metadata.message.QueryResponseFormat;
-import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
+import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,28 +109,14 @@ final class DivergenceCheck implements AutoCloseable {
       return;
     }
     var query = new Query.ReadReplicaDigest(sampleIndex);
-    var connections = index.members().client().connections();
-    var requests =
-        others.stream()
-            .map(
-                peer ->
-                    connections.request(
-                        peer.getAddress(), ReplicaService.Kind.QUERY, QueryFormat.encode(query)))
-            .toList();
+    var addresses = others.stream().map(RaftPeer::getAddress).toList();
     var digests = new ArrayList<>(List.of(own));
-    for (var request : requests) {
-      try {
-        if (QueryResponseFormat.decode(query, request.get())
-            instanceof Response.Success<Optional<Long>>(var digest)) {
-          digest.ifPresent(digests::add);
-        }
-      } catch (ExecutionException _) {
-        // That member is offline.
-      } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-        return;
-      }
-    }
+    index
+        .members()
+        .client()
+        .queryEach(addresses, query)
+        .values()
+        .forEach(digest -> digest.ifPresent(digests::add));
     var decision = Decision.of(digests, others.size() + 1);
     if (decision != Decision.AGREED) {
       LOG.error(
@@ -142,8 +124,16 @@ final class DivergenceCheck implements AutoCloseable {
           rows.folder().path(),
           sampleIndex,
           digests);
-      index.reportDivergence(decision == Decision.OUTVOTED);
-      hasDiverged = decision == Decision.OUTVOTED;
+      boolean isOutvoted = decision == Decision.OUTVOTED;
+      try {
+        if (isOutvoted) {
+          index.resign();
+        }
+        index.reportDivergence(isOutvoted);
+      } finally {
+        // The resync would interrupt the report, but must not depend on it.
+        hasDiverged = isOutvoted;
+      }
     }
   }
 

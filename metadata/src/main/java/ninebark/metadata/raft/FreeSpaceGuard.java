@@ -5,6 +5,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -20,9 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses commands that make the index grow while a replica's device has too little free space. So
- * every replica can still start, read and delete. The disks keep their own, larger reserve against
+ * Refuses commands that make the index grow while its devices have too little free space. So the
+ * replicas can still start, read and delete. The disks keep their own, larger reserve against
  * shards.
+ *
+ * <p>Of three or more replicas, one may be full while all others have room, because each partition
+ * then has a majority without it. That replica {@linkplain GroupHealth#dropsBehind drops behind}.
  *
  * <p>Threads: safe; one of its own polls the other replicas.
  */
@@ -61,7 +65,10 @@ final class FreeSpaceGuard implements AutoCloseable {
   private final Shrinker shrinker;
   private final BackgroundLoop loop;
 
-  /** Reason why another replica takes no more data; empty if all have space. */
+  /** True if the index can do without one replica, so that only the poll of all decides. */
+  private volatile boolean isRedundant;
+
+  /** Reason why the replicas take no more data; empty if enough of them have space. */
   private volatile Optional<String> fullReplica = Optional.empty();
 
   /** The time until which the last reading of {@link #AMPLE_BYTES} or more is valid. */
@@ -77,6 +84,7 @@ final class FreeSpaceGuard implements AutoCloseable {
     this.device =
         folder.isPresent() ? Optional.of(Folders.fileSystem(folder.get())) : Optional.empty();
     this.members = members;
+    isRedundant = members.isPresent();
     loop =
         new BackgroundLoop(
             "free space of the index's replicas", Cost.CONSTANT, MAX_INTERVAL, this::run);
@@ -118,7 +126,7 @@ final class FreeSpaceGuard implements AutoCloseable {
 
   /** Returns the reason why the index takes no more data; empty while it does. */
   Optional<String> fullReason() {
-    return isFull()
+    return !isRedundant && isFull()
         ? Optional.of(
             "the index's device has reached its reserve of "
                 + (IndexFolder.RESERVE_BYTES >> 20)
@@ -182,31 +190,41 @@ final class FreeSpaceGuard implements AutoCloseable {
    * @return the lowest
    */
   private long queryReplicas() throws IOException {
-    long least = Long.MAX_VALUE;
     if (members.isEmpty()) {
-      return least;
+      return Long.MAX_VALUE;
     }
-    var all = members.get();
-    Optional<String> found = Optional.empty();
-    for (var member : all.list()) {
-      try {
-        long free = all.client().queryReplica(member.id(), new Query.ReadReplicaFreeSpace());
-        least = Math.min(least, free);
-        if (free <= 0) {
-          found =
-              Optional.of(
-                  "the device of the index replica %s has reached its reserve of %s MiB"
-                      .formatted(member.id(), IndexFolder.RESERVE_BYTES >> 20));
-        }
-      } catch (IOException failure) {
-        LOG.debug("replica {} does not report its free space", member.id(), failure);
-      }
-    }
+    var all = members.get().list();
+    var addresses = all.stream().map(IndexMembers.Member::address).toList();
+    var free = members.get().client().queryEach(addresses, new Query.ReadReplicaFreeSpace());
+    isRedundant = canSpareOne(all.size());
+    var found =
+        all.stream()
+            .filter(member -> free.containsKey(member.address()) && free.get(member.address()) <= 0)
+            .findFirst()
+            .filter(_ -> !hasRoom(all.size(), free.values()))
+            .map(
+                member ->
+                    "the device of the index replica %s has reached its reserve of %s MiB"
+                        .formatted(member.id(), IndexFolder.RESERVE_BYTES >> 20));
     if (found.isPresent() && fullReplica.isEmpty()) {
       LOG.warn("{}: the index takes no more data until space is freed", found.get());
     }
     fullReplica = found;
-    return least;
+    return free.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
+  }
+
+  private static boolean canSpareOne(int replicaCount) {
+    return replicaCount >= 3;
+  }
+
+  /**
+   * Returns true if each partition certainly has a majority with room.
+   *
+   * @param freeBytes of the replicas that have responded
+   */
+  static boolean hasRoom(int replicaCount, Collection<Long> freeBytes) {
+    return freeBytes.stream().filter(bytes -> bytes > 0).count()
+        >= replicaCount - (canSpareOne(replicaCount) ? 1 : 0);
   }
 
   /** Returns true if clients can fill the index with such commands. */

@@ -208,6 +208,20 @@ public final class IndexMembers implements AutoCloseable {
     change(Optional.of(joiner), Optional.of(leaver));
   }
 
+  /** Returns true if a member avoids leading, or does not respond. */
+  public boolean staysAway(String id) throws IOException {
+    return list().stream()
+        .filter(member -> member.id().equals(id))
+        .allMatch(
+            member ->
+                ProbeReply.request(client.connections(), member.address())
+                    .handle(
+                        (reply, failure) ->
+                            failure != null
+                                || reply.filter(its -> its.server().staysAway()).isPresent())
+                    .join());
+  }
+
   /** Lets another member lead. If it cannot do so within a second, the leader goes on. */
   public void transferLeadership(String to) throws IOException {
     transferLeadership(Optional.of(RaftPeerId.valueOf(to)));
@@ -525,7 +539,11 @@ public final class IndexMembers implements AutoCloseable {
   }
 
   private GroupInfoReply remember(GroupInfoReply ofLeader) {
-    lastSeen = List.copyOf(ofLeader.getGroup().getPeers());
+    // The leader is asked first next time, so that a silent follower delays nothing.
+    lastSeen =
+        ofLeader.getGroup().getPeers().stream()
+            .sorted(Comparator.comparing(peer -> !peer.getId().equals(ofLeader.getServerId())))
+            .toList();
     // So each of them can be queried by its id.
     ratis().getClientRpc().addRaftPeers(lastSeen);
     return ofLeader;

@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutionException;
 import ninebark.metadata.raft.MajorityPoll.Responses;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -137,10 +138,15 @@ final class LeaderCheck {
 
   /** Returns the refusal of a replica that does not lead, with the leader's address if known. */
   static NotLeaderException notLeader(RaftServer.Division division) {
-    var leader = division.getInfo().getLeaderId();
-    var known = leader == null ? null : division.getRaftConf().getPeer(leader);
+
     return new NotLeaderException(
         "replica " + division.getId() + " does not lead the index",
-        known == null ? "" : known.getAddress());
+        leaderOf(division).map(RaftPeer::getAddress).orElse(""));
+  }
+
+  /** Returns the leader as far as a replica knows it. */
+  static Optional<RaftPeer> leaderOf(RaftServer.Division division) {
+    return Optional.ofNullable(division.getInfo().getLeaderId())
+        .map(id -> division.getRaftConf().getPeer(id));
   }
 }

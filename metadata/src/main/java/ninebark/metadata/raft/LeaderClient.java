@@ -3,12 +3,13 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.metadata.Query;
@@ -71,9 +72,6 @@ final class LeaderClient implements AutoCloseable {
   /** The leader responds to a change of the members when new ones have caught up. */
   private static final TimeDuration CHANGE_TIMEOUT = TimeDuration.valueOf(1, TimeUnit.MINUTES);
 
-  /** Replicas that a request may be sent to before one of them leads. */
-  private static final int MAX_REDIRECTS = 2;
-
   private final IndexTransport transport;
   private final RaftClient ratisClient;
   private final ReplicaConnections connections;
@@ -84,8 +82,7 @@ final class LeaderClient implements AutoCloseable {
   /** Returns the servers that the index has now; a partition may have moved to newer ones. */
   private volatile Supplier<List<RaftPeer>> servers = List::of;
 
-  /** Address of the replica that led last, or of the next one to ask. */
-  private final AtomicReference<String> leader;
+  private final LeaderRouter router;
 
   /** Creates a client over any connections; tests simulate them. */
   LeaderClient(
@@ -97,7 +94,11 @@ final class LeaderClient implements AutoCloseable {
     this.ratisClient = client;
     this.connections = connections;
     this.configured = group.peers().stream().map(IndexPeer::address).toList();
-    this.leader = new AtomicReference<>(configured.getFirst());
+    router =
+        new LeaderRouter(
+            connections,
+            configured.getFirst(),
+            () -> Stream.concat(configured.stream(), servers().stream().map(RaftPeer::getAddress)));
   }
 
   static LeaderClient open(IndexGroup group, IndexTransport transport) throws IOException {
@@ -155,7 +156,8 @@ final class LeaderClient implements AutoCloseable {
    * must not block.
    */
   CompletableFuture<EntryOutcome> propose(byte[] entry) {
-    return send(Kind.ENTRY, entry, MAX_REDIRECTS)
+    return router
+        .send(Kind.ENTRY, entry)
         .thenCompose(
             outcome -> {
               try {
@@ -164,32 +166,6 @@ final class LeaderClient implements AutoCloseable {
                 return CompletableFuture.failedFuture(e);
               }
             });
-  }
-
-  /**
-   * Sends a request to the leader. If another replica leads than before, it is found by the
-   * responses of the others. After a failure the next request goes to another replica.
-   */
-  private CompletableFuture<byte[]> send(Kind kind, byte[] request, int redirects) {
-    var address = leader.get();
-    return connections
-        .request(address, kind, request)
-        .exceptionallyCompose(
-            failure -> {
-              var known = failure instanceof NotLeaderException other ? other.leaderAddress() : "";
-              leader.compareAndSet(address, known.isEmpty() ? after(address) : known);
-              return known.isEmpty() || known.equals(address) || redirects == 0
-                  ? CompletableFuture.failedFuture(failure)
-                  : send(kind, request, redirects - 1);
-            });
-  }
-
-  private String after(String address) {
-    var all =
-        Stream.concat(configured.stream(), servers().stream().map(RaftPeer::getAddress))
-            .distinct()
-            .toList();
-    return all.get((all.indexOf(address) + 1) % all.size());
   }
 
   /** Lets this client search the leader on further servers. */
@@ -238,7 +214,7 @@ final class LeaderClient implements AutoCloseable {
    */
   <R> Response<R> query(Query<R> query) throws IOException {
     try {
-      var response = send(Kind.QUERY, QueryFormat.encode(query), MAX_REDIRECTS).get();
+      var response = router.send(Kind.QUERY, QueryFormat.encode(query)).get();
       return QueryResponseFormat.decode(query, response);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -254,7 +230,8 @@ final class LeaderClient implements AutoCloseable {
    * @return the responses, in the same order
    */
   CompletableFuture<List<byte[]>> queryAll(List<byte[]> queries) {
-    return send(Kind.LOOKUPS, QueryBatchFormat.encode(queries), MAX_REDIRECTS)
+    return router
+        .send(Kind.LOOKUPS, QueryBatchFormat.encode(queries))
         .thenCompose(batch -> responses(batch, queries.size()));
   }
 
@@ -270,6 +247,35 @@ final class LeaderClient implements AutoCloseable {
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /**
+   * Queries replicas at the same time, and returns the results of those that respond, by address.
+   */
+  <R> Map<String, R> queryEach(List<String> addresses, Query<R> query) throws IOException {
+    var requests = new TreeMap<String, CompletableFuture<byte[]>>();
+    for (var address : addresses) {
+      requests.put(
+          address,
+          connections
+              .request(address, Kind.QUERY, QueryFormat.encode(query))
+              .orTimeout(ATTEMPT_TIMEOUT.getDuration(), ATTEMPT_TIMEOUT.getUnit()));
+    }
+    var results = new TreeMap<String, R>();
+    for (var request : requests.entrySet()) {
+      try {
+        if (QueryResponseFormat.decode(query, request.getValue().get())
+            instanceof Response.Success<R>(var result)) {
+          results.put(request.getKey(), result);
+        }
+      } catch (ExecutionException _) {
+        // That replica is offline.
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while querying the replicas of the index");
+      }
+    }
+    return results;
   }
 
   /** Queries one replica, whether it leads or not. */
@@ -307,6 +313,7 @@ final class LeaderClient implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    router.close();
     connections.close();
     ratisClient.close();
   }

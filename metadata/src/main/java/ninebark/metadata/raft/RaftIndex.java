@@ -7,8 +7,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +46,8 @@ import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.RocksMemory;
 import org.apache.ratis.protocol.RaftPeer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The index replica in this process, standalone or member of a group.
@@ -53,6 +57,8 @@ import org.apache.ratis.protocol.RaftPeer;
  * queries the leader. Threads: safe for any number.
  */
 public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftIndex.class);
+
   /** Time after which the queries of a batch probably read from the disk. */
   private static final long QUICK_NANOS = 1_000_000;
 
@@ -281,7 +287,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               options.panic());
       var replica =
           root.isPresent()
-              ? root.get().replica.startBeside(folder, membership, hardState, stateMachine)
+              ? root.get().replica.startBeside(folder, membership, stateMachine)
               : RaftReplica.start(options.limits(), folder, membership, hardState, stateMachine);
       try {
         var _ = onlyMirrored.map(entry -> replica.propose(entry).join());
@@ -373,7 +379,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   public <R extends Reply> List<R> submitHere(List<? extends Command<R>> commands)
       throws IOException {
     for (var command : commands) {
-      FreeSpaceGuard.require(command, freeSpace::fullReason);
+      FreeSpaceGuard.require(command, this::fullReason);
       if (command instanceof Command.SplitPartition && role instanceof Standalone) {
         throw new IOException("the index of a single server is not split: it has only one machine");
       }
@@ -613,19 +619,40 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     members().restartElection();
   }
 
-  /** Lets the first of these members that is up to date lead; returns false if none is. */
+  /**
+   * Lets the first of these members that is healthy and up to date lead; returns false if none is.
+   */
   boolean handOver(List<String> successors) throws IOException {
     var group = groupMembers();
-    for (var id : successors) {
+    for (var id : replica.groupHealth().successors(successors)) {
       if (!id.equals(folder.replica())
           && group.all().contains(id)
           && group.responsive().contains(id)
           && !group.lagging().contains(id)) {
-        members().transferLeadership(id);
+        replica.handOver(id);
         return true;
       }
     }
     return false;
+  }
+
+  /** Hands the leadership over if this replica has it, trying each other member once. */
+  void resign() {
+    var others = new ArrayList<>(new TreeSet<>(groupMembers().all()));
+    Collections.rotate(others, group().hashCode());
+    for (var id : replica.groupHealth().successors(others)) {
+      try {
+        if (!isLeader() || handOver(List.of(id))) {
+          return;
+        }
+      } catch (IOException failure) {
+        LOG.debug("cannot hand the index over to {}", id, failure);
+      }
+    }
+  }
+
+  HealthMonitor health() {
+    return replica.health();
   }
 
   /** Returns the replica that leads this partition, as far as this replica knows. */
@@ -702,11 +729,15 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public Optional<String> fullReason() {
-    return freeSpace.fullReason();
+    return role instanceof DataPartition data ? data.root().fullReason() : freeSpace.fullReason();
   }
 
   /** Shrinks the replica's files as far as possible. */
   private void shrink(long spareBytes) throws IOException {
+    if (role instanceof Member && spareBytes < GroupHealth.MIN_FREE_BYTES / 2) {
+      // A failed flush would end the process, while the replica can wait for room.
+      return;
+    }
     rows.shrink(spareBytes);
     replica.shrinkLog();
   }
@@ -823,6 +854,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     rows.stopShrinking();
     freeSpace.close();
     batcher.close();
+    replica.stopMonitoring();
     guard.ifPresent(RevertGuard::stop);
     if (role instanceof Member member) {
       member.peers().members().close();

@@ -8,10 +8,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -51,9 +53,11 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.LifeCycle;
@@ -83,8 +87,8 @@ final class RaftReplica implements AutoCloseable {
   /** A replica whose log has failed never finishes closing, but it applies nothing any more. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Longer than resyncing a replica takes. */
-  private static final TimeDuration NEVER = TimeDuration.valueOf(20, TimeUnit.DAYS);
+  /** Writes wait during a hand-over, so it is given up after this time. */
+  private static final Duration HAND_OVER_TIMEOUT = Duration.ofMillis(1500);
 
   private static final long SNAPSHOT_SECONDS = 60;
   private static final int SNAPSHOT_CHUNK_BYTES = 8 << 20;
@@ -109,6 +113,7 @@ final class RaftReplica implements AutoCloseable {
   private final RatisStateMachine stateMachine;
   private final RaftServer server;
   private final HostedGroups groups;
+  private final HealthMonitor health;
   private final boolean isRoot;
 
   /** The log of the root partition. */
@@ -124,6 +129,9 @@ final class RaftReplica implements AutoCloseable {
   private final AtomicLong calls = new AtomicLong();
   private final AtomicBoolean isFlushing = new AtomicBoolean();
 
+  /** The entries of other processes that wait for their outcome, so that a retry can join them. */
+  private final Map<ByteString, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
+
   /** Start of the last flush. Threads: the updater's. */
   private long flushNanos = System.nanoTime();
 
@@ -133,11 +141,13 @@ final class RaftReplica implements AutoCloseable {
       RatisStateMachine stateMachine,
       RaftServer server,
       HostedGroups groups,
+      HealthMonitor health,
       boolean isRoot,
       SettingsLog settings,
       RaftServer.Division division,
       ReplicaService service) {
     this.groups = groups;
+    this.health = health;
     this.isRoot = isRoot;
     this.settings = settings;
     this.config = config;
@@ -167,7 +177,8 @@ final class RaftReplica implements AutoCloseable {
     var properties = properties(config, folder);
     var peerId = RaftPeerId.valueOf(replicaMembership.replicaId());
     var service = new ReplicaService();
-    var groups = new HostedGroups();
+    var health = new HealthMonitor(folder);
+    var groups = new HostedGroups(health);
     stateMachine.addTo(groups, groupId);
     RaftGroup group;
     Parameters parameters;
@@ -191,9 +202,7 @@ final class RaftReplica implements AutoCloseable {
         parameters = parameters(transport, groups, service);
       }
     }
-    if (!hardState.mayVote()) {
-      setElectionTimeouts(properties, false);
-    }
+
     requireSafe(properties);
     var server =
         RaftServer.newBuilder()
@@ -220,6 +229,7 @@ final class RaftReplica implements AutoCloseable {
               stateMachine,
               server,
               groups,
+              health,
               true,
               SettingsLog.of(division, hardState.mayVote()),
               division,
@@ -261,10 +271,7 @@ final class RaftReplica implements AutoCloseable {
 
   /** Starts a replica of another partition in the same Ratis server. */
   RaftReplica startBeside(
-      IndexFolder folder,
-      ReplicaMembership membership,
-      HardState hardState,
-      RatisStateMachine stateMachine)
+      IndexFolder folder, ReplicaMembership membership, RatisStateMachine stateMachine)
       throws IOException {
     Files.createDirectories(folder.log());
     var id = RaftGroupId.valueOf(membership.groupId());
@@ -277,7 +284,7 @@ final class RaftReplica implements AutoCloseable {
       // Ratis reads these properties when it starts the new group.
       var properties = server.getProperties();
       RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
-      setElectionTimeouts(properties, hardState.mayVote());
+
       setSegmentSize(properties, config.dataSegmentBytes());
       var add =
           GroupManagementRequest.newAdd(
@@ -294,6 +301,7 @@ final class RaftReplica implements AutoCloseable {
             stateMachine,
             server,
             groups,
+            health,
             false,
             settings,
             server.getDivision(id),
@@ -303,9 +311,9 @@ final class RaftReplica implements AutoCloseable {
     return replica;
   }
 
-  private static void setElectionTimeouts(RaftProperties properties, boolean isCandidate) {
-    var min = isCandidate ? millis(ELECTION_TIMEOUT_MIN.toMillis()) : NEVER;
-    var max = isCandidate ? millis(ELECTION_TIMEOUT_MAX.toMillis()) : NEVER;
+  private static void setElectionTimeouts(RaftProperties properties) {
+    var min = millis(ELECTION_TIMEOUT_MIN.toMillis());
+    var max = millis(ELECTION_TIMEOUT_MAX.toMillis());
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, min);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, max);
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
@@ -358,13 +366,13 @@ final class RaftReplica implements AutoCloseable {
     GrpcConfigKeys.Server.setHost(properties, present.host());
     GrpcConfigKeys.Server.setPort(properties, present.port());
     configureSnapshotTransfers(properties);
-    setElectionTimeouts(properties, true);
+    setElectionTimeouts(properties);
     // The server reads this once, for votes.
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ElectionTimeouts.LONGEST);
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
     // By default, replicas that got no processor for 300 ms neither lead nor stand for election. On
     // an overloaded machine that may be all of them.
-    RaftServerConfigKeys.setSleepDeviationThreshold(properties, NEVER);
+    RaftServerConfigKeys.setSleepDeviationThreshold(properties, TimeDuration.ONE_DAY);
     // A leader that stood still for a moment may be the only replica with all committed entries. By
     // default it would wait ten seconds for another leader.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
@@ -584,29 +592,84 @@ final class RaftReplica implements AutoCloseable {
     serve(Kind.ENTRY, this::proposeForClient);
   }
 
-  /** A request for the term that has a body is a {@link LogComparison}. */
+  /** A request for the term that has a body is a probe or a {@link LogComparison}. */
   private void serveTerm(ReplicaService.Handler term) {
     serve(
         Kind.TERM,
         body ->
             body.length == 0
                 ? term.respond(body)
-                : CompletableFuture.supplyAsync(
-                    () -> stateMachine.guard().respond(body), Thread::startVirtualThread));
+                : ProbeReply.isProbe(body)
+                    ? CompletableFuture.completedFuture(health.reply(division).encode())
+                    : CompletableFuture.supplyAsync(
+                        () -> stateMachine.guard().respond(body), Thread::startVirtualThread));
   }
 
   /** Begins to serve the other members; see {@link RevertGuard#start}. */
   void startGuard(IndexMembers members, long lastIndex) throws IOException {
     stateMachine.guard().start(division, members, lastIndex);
     groups.serve(division.getMemberId().getGroupId());
+    var connections = members.client().connections();
+    serve(
+        Kind.FORWARD,
+        request ->
+            LeaderCheck.leaderOf(division)
+                .map(leader -> LeaderRouter.forward(connections, leader.getAddress(), request))
+                .orElseGet(() -> CompletableFuture.failedFuture(LeaderCheck.notLeader(division))));
+    health.add(division.getMemberId().getGroupId().getUuid(), new Succession(division, groups));
+    if (isRoot) {
+      health.start(division, connections);
+    }
+  }
+
+  /** Returns the monitor that all replicas of this server share. */
+  HealthMonitor health() {
+    return health;
+  }
+
+  GroupHealth groupHealth() {
+    return health.of(division);
+  }
+
+  /** Ends the probes and the succession, before the connections to the others are closed. */
+  void stopMonitoring() {
+    health.remove(division.getMemberId().getGroupId().getUuid());
+    if (isRoot) {
+      health.close();
+    }
+  }
+
+  /** Lets another member lead instead of this replica. */
+  void handOver(String successor) throws IOException {
+    var reply =
+        server.transferLeadership(
+            new TransferLeadershipRequest(
+                clientId,
+                server.getId(),
+                division.getMemberId().getGroupId(),
+                calls.incrementAndGet(),
+                RaftPeerId.valueOf(successor),
+                HAND_OVER_TIMEOUT.toMillis()));
+    if (!reply.isSuccess() && division.getInfo().isLeader()) {
+      throw new IOException("replica " + successor + " did not take over: " + reply);
+    }
   }
 
   private CompletableFuture<byte[]> proposeForClient(byte[] entry) {
-    return isLeader()
-        ? CompletableFuture.completedFuture(entry)
-            .thenComposeAsync(this::propose, Thread::startVirtualThread)
-            .thenApply(OutcomeFormat::encode)
-        : CompletableFuture.failedFuture(LeaderCheck.notLeader(division));
+    if (!isLeader()) {
+      return CompletableFuture.failedFuture(LeaderCheck.notLeader(division));
+    }
+    // A hung drive may block all virtual threads, and must be noticed nevertheless.
+    health.noteWrite();
+    var key = UnsafeByteOperations.unsafeWrap(entry);
+    var outcome =
+        pending.computeIfAbsent(
+            key,
+            _ ->
+                CompletableFuture.completedFuture(entry)
+                    .thenComposeAsync(this::propose, Thread::startVirtualThread)
+                    .thenApply(OutcomeFormat::encode));
+    return outcome.whenComplete((_, _) -> pending.remove(key, outcome));
   }
 
   private void awaitLeadership() throws IOException {
@@ -633,6 +696,7 @@ final class RaftReplica implements AutoCloseable {
    * applied. It fails if it is not known whether the entry will be applied.
    */
   CompletableFuture<EntryOutcome> propose(byte[] entry) {
+    health.noteWrite();
     var request =
         RaftClientRequest.newBuilder()
             .setClientId(clientId)
@@ -784,6 +848,7 @@ final class RaftReplica implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    stopMonitoring();
     if (division.getInfo().isAlive()) {
       awaitUpdater();
       // Ratis would wait for this thread while it holds a lock that the thread needs (Ratis 3.3.0,

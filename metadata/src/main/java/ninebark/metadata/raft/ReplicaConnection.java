@@ -34,6 +34,9 @@ final class ReplicaConnection implements AutoCloseable {
   /** Longer than most requests take; a retried entry gets its first replies. */
   private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(1500);
 
+  /** The timeout of costly requests while the replica responds to others, such as probes. */
+  private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(10);
+
   /**
    * Timeout for the first response on a new connection. Under overload a handshake outlasts the
    * request timeout, and reconnecting would only restart it.
@@ -115,6 +118,8 @@ final class ReplicaConnection implements AutoCloseable {
 
     /** From then on, an overdue request ends this connection. Each response renews it. */
     private volatile long expiryNanos = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
+
+    private volatile boolean hasResponded;
 
     /** The reason why this connection ended. */
     private volatile Optional<String> ended = Optional.empty();
@@ -248,6 +253,7 @@ final class ReplicaConnection implements AutoCloseable {
         return;
       }
       owner.expiryNanos = System.nanoTime() + REQUEST_TIMEOUT.toNanos();
+      owner.hasResponded = true;
       if (++responseCount % CREDIT == 0) {
         call.request(CREDIT);
       }
@@ -282,9 +288,11 @@ final class ReplicaConnection implements AutoCloseable {
 
     /** Returns true if a request was overdue. */
     boolean failOverdue(long now) {
+      boolean isAlive = owner.hasResponded && now - owner.expiryNanos <= 0;
+      var timeout = isAlive && kind.isCostly() ? BUSY_TIMEOUT : REQUEST_TIMEOUT;
       var overdue =
           outstanding.values().stream()
-              .filter(each -> now - each.sentNanos > REQUEST_TIMEOUT.toNanos())
+              .filter(each -> now - each.sentNanos > timeout.toNanos())
               .toList();
       var _ = outstanding.values().removeAll(overdue);
       var reason = "replica at " + address + ": does not respond";

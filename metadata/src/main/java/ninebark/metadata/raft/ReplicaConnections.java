@@ -6,8 +6,8 @@ import ninebark.metadata.raft.ReplicaService.Kind;
 /** The connections of this process to index replicas. Threads: safe. */
 interface ReplicaConnections extends AutoCloseable {
   /**
-   * Sends a request to a replica. Its future fails after a second or two without a response, and
-   * with a {@link NotLeaderException} if the leader is another replica. What follows the future
+   * Sends a request to a replica. Its future fails when the replica is silent for a second or two,
+   * and with a {@link NotLeaderException} if the leader is another replica. What follows the future
    * must not block.
    *
    * @param address host and port of the replica

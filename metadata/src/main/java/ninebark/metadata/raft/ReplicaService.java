@@ -67,13 +67,23 @@ final class ReplicaService implements GrpcServices.Customizer {
     /**
      * A partition of which the server should have a replica; sent to that of the root partition.
      */
-    INVITATION(8);
+    INVITATION(8),
+    /** A request for the leader, from a client that cannot reach it. Release 0.2.0 lacks this. */
+    FORWARD(144);
 
     /** Maximum requests of one client that have no response yet. */
     final int limit;
 
     Kind(int limit) {
       this.limit = limit;
+    }
+
+    /** Returns true if a response takes work, which a retry would have to do again. */
+    boolean isCostly() {
+      return switch (this) {
+        case LOOKUPS, QUERY, ENTRY, FORWARD -> true;
+        case TERM, SETTINGS, INVITATION -> false;
+      };
     }
   }
 

@@ -7,11 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.PartitionBounds;
@@ -456,14 +457,49 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
 
   /** Lets any of these servers lead the partitions that this server leads. */
   public void handOver(List<String> successors) throws IOException {
-    var root = replica;
-    var partitions = new ArrayList<>(root.dataPartitions());
-    partitions.add(root);
-    for (var partition : partitions) {
-      if (partition.isLeader()) {
-        var _ = partition.handOver(successors);
-      }
+    for (var partition : ledPartitions()) {
+      var _ = partition.handOver(successors);
     }
+  }
+
+  private List<RaftIndex> ledPartitions() {
+    var root = replica;
+    return Stream.concat(root.dataPartitions().stream(), Stream.of(root))
+        .filter(RaftIndex::isLeader)
+        .toList();
+  }
+
+  /**
+   * Prepares a planned stop: hands over all partitions that this server leads, and stays away from
+   * then on. The replicas still follow and vote. A partition without a successor keeps its leader.
+   *
+   * @param limit the longest time that this call takes
+   */
+  public void resign(Duration limit) {
+    var deadline = Deadline.after(limit);
+    replica.health().announceStop();
+    var handOvers =
+        ledPartitions().stream().map(each -> Thread.startVirtualThread(each::resign)).toList();
+    try {
+      for (var each : handOvers) {
+        var _ = each.join(deadline.left());
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns why this server avoids leading, also for a while after the fault. Does not block. */
+  public Optional<String> staysAway() {
+    return replica.health().staysAway();
+  }
+
+  /**
+   * Returns the fault of each server that is much worse off than a majority, by its id. Does not
+   * block.
+   */
+  public Map<String, String> impairedServers() {
+    return replica.health().impaired();
   }
 
   /** Returns the servers of the index. Does not block: event loops call it. */

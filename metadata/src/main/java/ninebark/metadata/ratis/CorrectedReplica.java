@@ -34,9 +34,13 @@ public final class CorrectedReplica {
   /** The sender has given its request up by then. */
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
+  /** A leader sends refused entries again at once, so a lasting refusal is delayed. */
+  private static final Duration REFUSAL_DELAY = Duration.ofSeconds(1);
+
   private final RaftServer.Division replica;
   private final HardState hardState;
   private final RequestGuard guard;
+  private final ServerFitness fitness;
   private final ElectionTimeouts timeouts;
   private final Votes votes;
   private final Appends appends;
@@ -53,11 +57,13 @@ public final class CorrectedReplica {
       RaftServer.Division replica,
       HardState hardState,
       RequestGuard guard,
+      ServerFitness fitness,
       IncomingSnapshots snapshots,
       IntSupplier groupCount) {
     this.replica = replica;
     this.hardState = hardState;
     this.guard = guard;
+    this.fitness = fitness;
     this.snapshots = snapshots;
     votes = new Votes(replica, hardState, guard);
     appends = new Appends(replica);
@@ -67,7 +73,8 @@ public final class CorrectedReplica {
             replica.getInfo(),
             groupCount,
             System::nanoTime,
-            () -> votes.isMember(replica.getId()) && guard.isComplete());
+            () -> votes.isMember(replica.getId()) && guard.isComplete(),
+            () -> fitness.staysAway().isPresent());
     RatisInternals.setTimeouts(replica, timeouts);
   }
 
@@ -100,6 +107,7 @@ public final class CorrectedReplica {
     if (request.getEntriesCount() == 0) {
       return inTurn(() -> appends.heartbeat(request, writing.availablePermits() == 0));
     }
+    requireRoom();
     acquire(writing);
     try {
       guard.requireOneLeader(request);
@@ -117,12 +125,35 @@ public final class CorrectedReplica {
     if (request.getLeaderTerm() < replica.getInfo().getCurrentTerm()) {
       return IncomingSnapshots.refuse(replica, request);
     }
+    requireRoom();
     acquire(writing);
     try {
       return inTurn(() -> snapshots.receive(replica, request));
     } finally {
       writing.release();
     }
+  }
+
+  /**
+   * Unlike {@link #startElection}, this also works if the leader could send no entry of its term.
+   */
+  boolean standAgainst(long term) throws IOException {
+    return inTurn(
+        () -> {
+          IncomingSnapshots.requireInstalled(replica);
+          synchronized (replica) {
+            var info = replica.getInfo();
+            boolean stands =
+                info.isAlive()
+                    && info.isFollower()
+                    && info.getCurrentTerm() == term
+                    && timeouts.mayStand();
+            if (stands) {
+              RatisInternals.stand(replica);
+            }
+            return stands;
+          }
+        });
   }
 
   StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
@@ -134,6 +165,17 @@ public final class CorrectedReplica {
           }
           return replica.getRaftServer().startLeaderElection(request);
         });
+  }
+
+  private void requireRoom() throws IOException {
+    if (!fitness.admitWrite(replica)) {
+      try {
+        Thread.sleep(REFUSAL_DELAY);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+      throw refusal(replica, "has no room on its drive");
+    }
   }
 
   private <T> T inTurn(CheckedSupplier<T, IOException> request) throws IOException {

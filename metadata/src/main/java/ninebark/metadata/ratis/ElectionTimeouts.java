@@ -41,7 +41,11 @@ public final class ElectionTimeouts implements DivisionProperties {
 
   private static final Duration HOLD_INTERVAL = Duration.ofMillis(250);
 
+  /** A replica that stays away stands so much later. It may be the only one that can win. */
+  private static final Duration HEAD_START = Duration.ofSeconds(2);
+
   private final BooleanSupplier isEligible;
+  private final BooleanSupplier staysAway;
   private final IntSupplier groupCount;
   private final DivisionProperties usual;
   private final DivisionInfo replica;
@@ -60,7 +64,9 @@ public final class ElectionTimeouts implements DivisionProperties {
       DivisionInfo replica,
       IntSupplier groupCount,
       LongSupplier nanoClock,
-      BooleanSupplier isEligible) {
+      BooleanSupplier isEligible,
+      BooleanSupplier staysAway) {
+    this.staysAway = staysAway;
     this.isEligible = isEligible;
     this.groupCount = groupCount;
     this.usual = usual;
@@ -87,6 +93,9 @@ public final class ElectionTimeouts implements DivisionProperties {
 
   private void holdTimer() {
     try {
+      if (staysAway.getAsBoolean()) {
+        Thread.sleep(HEAD_START);
+      }
       while (!mayStand()) {
         Thread.sleep(HOLD_INTERVAL);
       }

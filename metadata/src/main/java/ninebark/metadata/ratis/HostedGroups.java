@@ -19,6 +19,12 @@ public final class HostedGroups implements StateMachine.Registry {
   private final Map<RaftGroupId, CorrectedReplica> starting = new ConcurrentHashMap<>();
   private final Map<RaftGroupId, CorrectedReplica> serving = new ConcurrentHashMap<>();
 
+  private final ServerFitness fitness;
+
+  public HostedGroups(ServerFitness fitness) {
+    this.fitness = fitness;
+  }
+
   /** Adds a group before Ratis creates its replica. */
   public void add(RaftGroupId id, StateMachine stateMachine) {
     stateMachines.put(id, stateMachine);
@@ -38,7 +44,7 @@ public final class HostedGroups implements StateMachine.Registry {
       IncomingSnapshots snapshots) {
     starting.put(
         replica.getMemberId().getGroupId(),
-        new CorrectedReplica(replica, hardState, guard, snapshots, stateMachines::size));
+        new CorrectedReplica(replica, hardState, guard, fitness, snapshots, stateMachines::size));
   }
 
   /** Lets the requests of other replicas reach a corrected member that Ratis has started. */
@@ -71,5 +77,13 @@ public final class HostedGroups implements StateMachine.Registry {
       throw new ServerNotReadyException("Raft group " + id + ": its replica does not run here");
     }
     return found;
+  }
+
+  /**
+   * Lets a follower in this term stand for election without a pre-vote; returns false if it cannot.
+   */
+  public boolean standAgainst(RaftGroupId id, long term) throws IOException {
+    var follower = serving.get(id);
+    return follower != null && follower.standAgainst(term);
   }
 }

@@ -25,6 +25,7 @@ public final class RatisInternals {
   private static final Field CACHE_EVICTION;
   private static final Method START;
   private static final Method FOLLOW;
+  private static final Method STAND;
 
   static {
     try {
@@ -36,7 +37,8 @@ public final class RatisInternals {
       FOLLOW =
           replica.getDeclaredMethod(
               "changeToFollowerAndPersistMetadata", long.class, boolean.class, Object.class);
-      List.<AccessibleObject>of(PROPERTIES, IS_FIRST_ELECTION, CACHE_EVICTION, START, FOLLOW)
+      STAND = replica.getDeclaredMethod("changeToCandidate", boolean.class);
+      List.<AccessibleObject>of(PROPERTIES, IS_FIRST_ELECTION, CACHE_EVICTION, START, FOLLOW, STAND)
           .forEach(each -> each.setAccessible(true));
     } catch (ReflectiveOperationException changed) {
       throw new IllegalStateException(
@@ -73,6 +75,11 @@ public final class RatisInternals {
   /** Makes a replica a follower in a later term. */
   static void follow(RaftServer.Division replica, long term) throws IOException {
     call(FOLLOW, replica, term, false, "a vote");
+  }
+
+  /** Makes a follower a candidate that skips the pre-vote. */
+  static void stand(RaftServer.Division replica) throws IOException {
+    call(STAND, replica, true);
   }
 
   private static void call(Method method, Object owner, Object... arguments) throws IOException {

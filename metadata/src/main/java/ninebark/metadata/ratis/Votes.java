@@ -2,7 +2,6 @@ package ninebark.metadata.ratis;
 
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -72,13 +71,9 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
 
   private boolean hearsLeader() {
     var leader = voter.getInfo().getRoleInfoProto().getFollowerInfo().getLeaderInfo();
-    // The timeout of a replica that resyncs is many days.
-    long timeoutMillis =
-        Math.min(
-            voter.properties().minRpcTimeoutMs(),
-            ElectionTimeouts.LONGEST.toLong(TimeUnit.MILLISECONDS));
+
     return voter.getInfo().getLeaderId() != null
-        && leader.getLastRpcElapsedTimeMs() < timeoutMillis;
+        && leader.getLastRpcElapsedTimeMs() < voter.properties().minRpcTimeoutMs();
   }
 
   private TermIndex last() {

@@ -179,7 +179,7 @@ class PartitionSplitTest {
   void a_replica_that_has_not_started_is_only_not_ready() {
     var id = RaftGroupIdProto.newBuilder().setId(RaftGroupId.randomId().toByteString());
     var request = RaftRpcRequestProto.newBuilder().setRaftGroupId(id).build();
-    assertThatThrownBy(() -> new HostedGroups().receiver(request))
+    assertThatThrownBy(() -> new HostedGroups(null).receiver(request))
         .isInstanceOf(ServerNotReadyException.class);
   }
 

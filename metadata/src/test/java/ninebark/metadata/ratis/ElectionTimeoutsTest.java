@@ -29,7 +29,8 @@ class ElectionTimeoutsTest {
         proxy(DivisionInfo.class, _ -> leader.orElse(null)),
         () -> groupCount,
         () -> nanos,
-        () -> true);
+        () -> true,
+        () -> false);
   }
 
   private interface Answer {

@@ -50,6 +50,19 @@ public final class StalledDevices {
 
   private StalledDevices() {}
 
+  /** Makes a small synced write in the folder of a disk or replica, however long that takes. */
+  public static void probe(Path folder) throws IOException {
+    // Other folders than disks and indexes may have to stay empty.
+    if (Files.exists(folder.resolve("identity"))) {
+      try (var file =
+          FileChannel.open(
+              folder.resolve(PROBE_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        var _ = file.write(ByteBuffer.allocate(PROBE_BYTES));
+        file.force(false);
+      }
+    }
+  }
+
   private static final class Probe {
     private final long startNanos = System.nanoTime();
     private final Thread thread;
@@ -65,24 +78,12 @@ public final class StalledDevices {
               .start(
                   () -> {
                     try {
-                      write(folder);
+                      probe(folder);
                     } catch (IOException fault) {
                       // A device that reports errors responds.
                       LOG.debug("{}: cannot be written", folder, fault);
                     }
                   });
-    }
-
-    private static void write(Path folder) throws IOException {
-      // Other folders than disks and indexes may have to stay empty.
-      if (Files.exists(folder.resolve("identity"))) {
-        try (var file =
-            FileChannel.open(
-                folder.resolve(PROBE_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-          var _ = file.write(ByteBuffer.allocate(PROBE_BYTES));
-          file.force(false);
-        }
-      }
     }
 
     Duration age() {

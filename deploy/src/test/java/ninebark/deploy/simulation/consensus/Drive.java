@@ -24,7 +24,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class Drive {
   enum Health {
     GOOD,
+    /** Some syncs are slow. */
     SLOW,
+    /** Each sync takes at least a second. */
+    CRAWLING,
     HUNG,
     FULL
   }
@@ -119,6 +122,9 @@ final class Drive {
   private void await() {
     schedule.faults.notice(Nemesis.Moment.SYNC, schedule.machine());
     schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : 10)));
+    if (health == Health.CRAWLING) {
+      schedule.sleep(Duration.ofMillis(1000 + schedule.random.nextInt(1000)));
+    }
     while (health == Health.HUNG) {
       schedule.sleep(Duration.ofMillis(100));
     }

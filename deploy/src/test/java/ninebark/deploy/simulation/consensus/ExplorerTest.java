@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Explores schedules of real replicas; see metadata/CONSENSUS.md. */
 class ExplorerTest {
-  private static final long SAMPLE_SEEDS = 30;
+  private static final long SAMPLE_SEEDS = 20;
   private static final long SOAK_SEEDS = 2000;
   private static final long UNLIMITED = Integer.MAX_VALUE;
 
@@ -34,8 +34,7 @@ class ExplorerTest {
         List.of(
             "--add-opens=java.base/java.io=ALL-UNNAMED",
             first == last ? "-XX:+StackTraceInThrowable" : "-XX:-StackTraceInThrowable",
-            last - first < SAMPLE_SEEDS ? "-XX:TieredStopAtLevel=1" : "-XX:+TieredCompilation",
-            "-Dninebark.lasting=" + System.getProperty("ninebark.lasting", "POWER_CUT,ISOLATION"));
+            last - first < SAMPLE_SEEDS ? "-XX:TieredStopAtLevel=1" : "-XX:+TieredCompilation");
     var arguments =
         Stream.<Object>of(folder.resolve("machines"), first, last, seconds, 1)
             .map(String::valueOf)

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import ninebark.deploy.simulation.SimulatedProcess;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -38,6 +39,12 @@ final class GrpcNetwork {
   private final Map<String, Listening> servers = new HashMap<>();
   private final List<Call<?, ?>> calls = new ArrayList<>();
   private final List<Link> cut = new ArrayList<>();
+
+  /** The machines to which no other can connect, although their own calls work. */
+  final List<Machine> firewalled = new ArrayList<>();
+
+  /** The machines whose messages take half a second each way. */
+  final List<Machine> distant = new ArrayList<>();
 
   /** The share of messages that are held, lost or repeated. */
   int faultPermille;
@@ -86,11 +93,13 @@ final class GrpcNetwork {
   /** One direction of a call. The receiving process handles its events one after the other. */
   private final class Pipe {
     private final Link link;
+    private final BooleanSupplier isBlocked;
     private final SimulatedProcess receiver;
     private final Queue<Runnable> inFlight = new ArrayDeque<>();
     private final Queue<Runnable> arrived = new ArrayDeque<>();
 
-    Pipe(Machine from, Machine to) {
+    Pipe(Machine from, Machine to, BooleanSupplier isBlocked) {
+      this.isBlocked = isBlocked;
       link = new Link(from, to);
       receiver = to.process;
     }
@@ -98,12 +107,14 @@ final class GrpcNetwork {
     void send(Runnable event) {
       inFlight.add(event);
       if (inFlight.size() == 1) {
-        schedule.after(schedule.upTo(Duration.ofMillis(isFaulty() ? 4000 : 2)), this::arrive);
+        boolean isSlow = distant.contains(link.from) != distant.contains(link.to);
+        var delay = schedule.upTo(Duration.ofMillis(isFaulty() ? 4000 : 2));
+        schedule.after(delay.plusMillis(isSlow ? 500 : 0), this::arrive);
       }
     }
 
     private void arrive() {
-      if (cut.contains(link) && receiver.isAlive()) {
+      if ((cut.contains(link) || isBlocked.getAsBoolean()) && receiver.isAlive()) {
         schedule.after(Duration.ofMillis(50 + schedule.random.nextInt(400)), this::arrive);
         return;
       }
@@ -146,8 +157,9 @@ final class GrpcNetwork {
       this.options = options;
       client = schedule.machine();
       target = connection.target;
-      requests = new Pipe(client, target);
-      responses = new Pipe(target, client);
+      requests =
+          new Pipe(client, target, () -> !client.equals(target) && firewalled.contains(target));
+      responses = new Pipe(target, client, () -> false);
     }
 
     @Override

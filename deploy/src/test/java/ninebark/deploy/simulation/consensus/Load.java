@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,9 @@ final class Load {
   private final long[] writtenAt = new long[KEYS.size()];
 
   private final long[] readAt = new long[KEYS.size()];
+
+  /** The moment of the call of the newest successful write at the gateway. */
+  long gatewayWrittenAt;
 
   private long valueCount;
   private long eventCount;
@@ -96,12 +100,21 @@ final class Load {
             while (true) {
               schedule.sleep(Duration.ofMillis(schedule.random.nextInt(pauseMillis)));
               if (bucket.isPresent()) {
-                request(index, schedule.random.nextInt(KEYS.size()), writes);
+                var request = new Request(machine, writes, schedule.scheduler.elapsed());
+                unserved.add(request);
+                if (request(index, schedule.random.nextInt(KEYS.size()), writes)) {
+                  unserved.remove(request);
+                }
               }
             }
           });
     }
   }
+
+  record Request(Machine machine, boolean writes, Duration called) {}
+
+  /** The requests that are running or have failed. */
+  final List<Request> unserved = new ArrayList<>();
 
   private record Pending(int key, long called) {}
 
@@ -110,7 +123,7 @@ final class Load {
 
   private final Set<Long> seen = new HashSet<>();
 
-  private void request(Index index, int key, boolean writes) {
+  private boolean request(Index index, int key, boolean writes) {
     try {
       if (writes) {
         write(index, key, now());
@@ -118,8 +131,10 @@ final class Load {
         read(index, key, now());
       }
       schedule.count("requests");
+      return true;
     } catch (IOException failure) {
       schedule.log("a request failed: {}", Failures.describe(failure));
+      return false;
     }
   }
 
@@ -135,6 +150,9 @@ final class Load {
       pending.remove(value);
       histories.get(key).completed(new KeyHistory.Step.Write(value), called, now());
       writtenAt[key] = Math.max(writtenAt[key], called);
+      if (schedule.machine().equals(schedule.gateway)) {
+        gatewayWrittenAt = called;
+      }
     }
   }
 

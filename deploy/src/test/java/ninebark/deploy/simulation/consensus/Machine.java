@@ -135,6 +135,7 @@ final class Machine {
                 "stop",
                 () -> {
                   try {
+                    open.resign(Duration.ofSeconds(schedule.random.nextInt(3)));
                     open.close();
                     exit(new IOException("stopped"));
                   } catch (IOException failure) {

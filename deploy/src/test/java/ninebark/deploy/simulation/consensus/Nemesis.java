@@ -38,8 +38,11 @@ final class Nemesis {
     ISOLATION,
     CUT_LINK,
     ONE_WAY,
+    FIREWALL,
+    SLOW_LINK,
     RESET,
     SLOW_DRIVE,
+    CRAWLING_DRIVE,
     HUNG_DRIVE,
     FULL_DRIVE,
     HAND_OVER,
@@ -55,7 +58,7 @@ final class Nemesis {
   private final Set<Moment> noticed = EnumSet.noneOf(Moment.class);
   private final List<Runnable> repairs = new ArrayList<>();
   private final int intervalMillis;
-  private boolean isActive = true;
+  private boolean isActive;
 
   Nemesis(Schedule schedule) {
     this.schedule = schedule;
@@ -68,6 +71,7 @@ final class Nemesis {
   }
 
   void start() {
+    isActive = true;
     schedule.log("the faults are {}", faults);
     schedule.network.faultPermille = schedule.any(List.of(0, 2, 5, 20));
     plan();
@@ -168,6 +172,15 @@ final class Nemesis {
         boolean isOutgoing = schedule.random.nextBoolean();
         return cut(victim, schedule.servers, isOutgoing, !isOutgoing);
       }
+      case FIREWALL -> {
+        return list(schedule.network.firewalled, victim);
+      }
+      case SLOW_LINK -> {
+        return list(schedule.network.distant, victim);
+      }
+      case CRAWLING_DRIVE -> {
+        return degrade(victim.drive, Drive.Health.CRAWLING);
+      }
       case SLOW_DRIVE -> {
         return degrade(victim.drive, Drive.Health.SLOW);
       }
@@ -179,6 +192,11 @@ final class Nemesis {
       }
     }
     return victim::start;
+  }
+
+  private static Runnable list(List<Machine> victims, Machine victim) {
+    victims.add(victim);
+    return () -> victims.remove(victim);
   }
 
   private static Runnable degrade(Drive drive, Drive.Health health) {

@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Query;
@@ -29,6 +30,7 @@ final class Operator {
   private PartitionedIndex index;
   private boolean isReady;
   private boolean isActive = true;
+  private final CompletableFuture<Void> begun = new CompletableFuture<>();
 
   Operator(Schedule schedule) {
     this.schedule = schedule;
@@ -38,6 +40,10 @@ final class Operator {
   /** Returns true when the index has its bucket and its partitions. */
   boolean isReady() {
     return isReady;
+  }
+
+  void beginChanges() {
+    begun.complete(null);
   }
 
   void stop() {
@@ -66,6 +72,7 @@ final class Operator {
                       from, Schedule.PARTITION, schedule.founders.replicas().subList(0, 3))));
     }
     isReady = true;
+    begun.join();
     while (changesMembers && isActive) {
       var _ = attempt(schedule.isSplit ? this::movePartition : this::changeServers);
       schedule.sleep(Duration.ofMillis(schedule.random.nextInt(4000)));

@@ -15,9 +15,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import ninebark.deploy.simulation.Scheduler;
 import ninebark.deploy.simulation.Violation;
+import ninebark.deploy.simulation.consensus.Nemesis.Fault;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexTransport;
@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
 /**
  * One history of an index with three to five servers, in which a seed decides everything.
  *
- * <p>It has three phases. First, clients and an operator work amid faults. Then only a majority is
- * healthy, which must serve the clients. In the end all machines are healthy, and each member must
- * catch up. The {@link Invariants} hold throughout.
+ * <p>It may begin with a single fault, which the clients must hardly notice. Three phases follow.
+ * First, clients and an operator work amid faults. Then only a majority is healthy, which must
+ * serve the clients. In the end all machines are healthy, and each member must catch up. The {@link
+ * Invariants} hold throughout.
  */
 final class Schedule {
   static final IndexTransport TRANSPORT = new IndexTransport.PlaintextOnLoopback();
@@ -44,14 +45,27 @@ final class Schedule {
 
   private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
   private static final int MAX_SERVERS = 7;
+  private static final int OPENING_PERIOD = 20;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final Duration TICK = Duration.ofMillis(250);
 
-  /** The faults of the machines outside the healthy majority. */
-  private static final List<Nemesis.Fault> LASTING_FAULTS =
-      Stream.of(System.getProperty("ninebark.lasting", "POWER_CUT,ISOLATION").split(",", -1))
-          .map(Nemesis.Fault::valueOf)
-          .toList();
+  /** The faults that a minority may have for any time. */
+  private static final List<Fault> LASTING_FAULTS =
+      List.of(
+          Fault.POWER_CUT,
+          Fault.ISOLATION,
+          Fault.CUT_LINK,
+          Fault.ONE_WAY,
+          Fault.FIREWALL,
+          Fault.SLOW_LINK,
+          Fault.CRAWLING_DRIVE,
+          Fault.HUNG_DRIVE,
+          Fault.FULL_DRIVE);
+
+  /** So long after a single fault, each request at the other machines must be quick again. */
+  private static final Duration RECOVERY_TIME = Duration.ofSeconds(3);
+
+  private static final Duration QUICK = Duration.ofSeconds(1);
 
   final Random random;
   final Scheduler scheduler;
@@ -69,24 +83,29 @@ final class Schedule {
   final Operator operator;
   private final Map<UUID, Invariants> invariants = new TreeMap<>();
   private final Map<String, Long> counts;
+  private final long seed;
 
   /**
    * @param counts receives how often each kind of event happened
    */
   Schedule(long seed, Path folder, Map<String, Long> counts) {
     this.counts = counts;
+    this.seed = seed;
     random = new Random(new SplittableRandom(seed).nextLong());
     scheduler = new Scheduler(random);
     isSplit = random.nextInt(3) == 0;
     int founderCount = any(isSplit ? List.of(4, 4, 5) : List.of(3, 3, 3, 4, 5));
+    // On slow drives, frequent snapshots would use up the short timeout of each write.
     limits =
-        IndexLimits.DEFAULT
-            .withSnapshots(
-                any(List.of(3, 10, 1000)),
-                1 << 20,
-                any(List.of(0, 2, 10)),
-                any(List.of(1024, 8192)))
-            .withSubmitTimeout(Duration.ofSeconds(5));
+        opening() == LASTING_FAULTS.size()
+            ? IndexLimits.DEFAULT.withSnapshots(1000, 1 << 20, 10, 8192)
+            : IndexLimits.DEFAULT
+                .withSnapshots(
+                    any(List.of(3, 10, 1000)),
+                    1 << 20,
+                    any(List.of(0, 2, 10)),
+                    any(List.of(1024, 8192)))
+                .withSubmitTimeout(Duration.ofSeconds(5));
     for (int number = 0; number < (isSplit ? founderCount : MAX_SERVERS); number++) {
       var server = new Machine(this, number, folder);
       server.isFounder = number < founderCount;
@@ -119,9 +138,8 @@ final class Schedule {
       servers.forEach(Machine::start);
       gateway.boot();
       gateway.process.start("operator", operator::run);
-      if (random.nextInt(5) > 0) {
-        await("no start without faults", operator::isReady);
-      }
+      open();
+      operator.beginChanges();
       preemptions.start();
       faults.start();
       scheduler.run(Duration.ofSeconds(5 + random.nextInt(20)));
@@ -152,6 +170,70 @@ final class Schedule {
     }
   }
 
+  /** The openings take turns, so that a small sample of seeds has each of them. */
+  private int opening() {
+    return Math.floorMod(seed - 1, OPENING_PERIOD);
+  }
+
+  private void open() {
+    int faultCount = LASTING_FAULTS.size();
+    int opening = opening();
+    if (opening > faultCount + 1) {
+      if (random.nextBoolean()) {
+        await("no start without faults", operator::isReady);
+      }
+      return;
+    }
+    await("no start without faults", operator::isReady);
+    long begun = load.now();
+    await("no progress without faults", () -> load.hasProgressedSince(begun));
+    var leader = leader().orElseThrow(() -> fail("no leader without faults"));
+    if (opening < faultCount) {
+      serveDespite(
+          LASTING_FAULTS.get(opening), seed / OPENING_PERIOD % 2 == 0 ? leader : any(wanted()));
+    } else if (opening == faultCount) {
+      serveWithSlowDrives();
+    } else {
+      resign(leader);
+    }
+  }
+
+  /** Each commit takes longer than the usual timeout of a request. */
+  private void serveWithSlowDrives() {
+    wanted().forEach(each -> faults.cause(Fault.CRAWLING_DRIVE, each));
+    count("slow clusters");
+    long begun = load.now();
+    await("no write of the gateway with slow drives", () -> load.gatewayWrittenAt > begun);
+    faults.repairAll();
+  }
+
+  private void resign(Machine leaver) {
+    leaver.process.start("stop", () -> leaver.index.orElseThrow().resign(QUICK));
+    count("resignations");
+    scheduler.run(QUICK);
+    if (leader().orElse(leaver).equals(leaver) || leaver.info(ROOT).orElseThrow().isLeader()) {
+      throw fail(leaver + " has not handed over" + describe());
+    }
+  }
+
+  private void serveDespite(Fault fault, Machine victim) {
+    var _ = faults.cause(fault, victim);
+    count("single faults");
+    scheduler.run(RECOVERY_TIME);
+    for (long tick = 0; tick < RECOVERY_TIME.dividedBy(TICK); tick++) {
+      for (var request : load.unserved) {
+        if (!request.machine().equals(victim)
+            && request.called().plus(QUICK).compareTo(scheduler.elapsed()) < 0) {
+          throw fail(
+              "%s is late or has failed after %s at %s%s"
+                  .formatted(request, fault, victim, describe()));
+        }
+      }
+      scheduler.run(TICK);
+    }
+    faults.repairAll();
+  }
+
   private void serveWithMajority() {
     var healthy = new ArrayList<>(wanted());
     var candidates = new ArrayList<>(healthy);
@@ -160,7 +242,12 @@ final class Schedule {
     for (var machine : candidates) {
       if (healthy.remove(machine)) {
         if (isMajority(healthy)) {
-          var _ = faults.cause(any(LASTING_FAULTS), machine);
+          var fault = any(LASTING_FAULTS);
+          // The index takes no more data while one replica is full and a second has failed.
+          var _ =
+              faults.cause(
+                  fault == Fault.FULL_DRIVE && wanted().size() > 3 ? Fault.HUNG_DRIVE : fault,
+                  machine);
         } else {
           healthy.add(machine);
         }

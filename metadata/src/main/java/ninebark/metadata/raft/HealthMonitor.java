@@ -1,0 +1,258 @@
+package ninebark.metadata.raft;
+
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.ratis.ServerFitness;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.file.StalledDevices;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes the index drive of this server and its links to the other servers, once for all
+ * partitions. The replies carry the measurements of the others, so each server can compute the
+ * {@link GroupHealth}, on which each replica's {@link Succession} acts.
+ *
+ * <p>The measurements only decide who stands for election, and who refuses entries. Raft tolerates
+ * both at any time, so a wrong measurement cannot falsify a read or lose a write.
+ *
+ * <p>Threads: safe. Only a thread of its own touches the drive, so no method waits for the drive.
+ */
+final class HealthMonitor implements ServerFitness, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
+  static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(1);
+  private static final Duration FIRST_PROBATION = Duration.ofSeconds(10);
+  private static final int ROUNDS_PER_IDLE_SYNC = 10;
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private final IndexFolder folder;
+  private final FileStore device;
+  private final String process = UUID.randomUUID().toString();
+  private final ProbeDelay drive = new ProbeDelay();
+  private final Map<String, Link> links = new ConcurrentHashMap<>();
+  private final Map<UUID, Succession> successions = new ConcurrentHashMap<>();
+  private final Probation probation = new Probation(FIRST_PROBATION);
+  private final BackgroundLoop loop =
+      new BackgroundLoop("index health monitor", Cost.CONSTANT, INTERVAL, this::run);
+
+  /** A platform thread, because a hung drive would pin a virtual thread to its carrier. */
+  private final ExecutorService driveThread =
+      Executors.newFixedThreadPool(1, Thread.ofPlatform().daemon().name("index-probe").factory());
+
+  /** Without entries the drive is synced rarely, but a hang may also be why there are none. */
+  private volatile boolean needsSync;
+
+  private long roundCount;
+
+  private volatile long freeBytes = Long.MAX_VALUE;
+  private volatile boolean isStopping;
+  private volatile Optional<String> recentFault = Optional.empty();
+  private volatile Map<String, String> impaired = Map.of();
+
+  /** Both are set before the loop starts. */
+  private RaftServer.Division root;
+
+  private ReplicaConnections connections;
+
+  /** The link to another server, with that server's last report. */
+  private static final class Link {
+    final ProbeDelay delay = new ProbeDelay();
+    volatile Optional<GroupHealth.Server> report = Optional.empty();
+    volatile long reportNanos;
+
+    void finish(Optional<ProbeReply> reply, Throwable failure) {
+      if (failure != null) {
+        delay.fail();
+        return;
+      }
+      var next = reply.map(ProbeReply::server);
+      long now = System.nanoTime();
+      delay.succeed(now);
+      if (!next.map(GroupHealth.Server::process).equals(report.map(GroupHealth.Server::process))) {
+        delay.reset();
+      }
+      report = next;
+      reportNanos = now;
+    }
+  }
+
+  /**
+   * @param folder that of the root partition
+   */
+  HealthMonitor(IndexFolder folder) throws IOException {
+    this.folder = folder;
+    device = Folders.fileSystem(folder.log());
+  }
+
+  /** Starts to probe the members of the root partition, which are all servers of the index. */
+  void start(RaftServer.Division ofRoot, ReplicaConnections toOthers) {
+    root = ofRoot;
+    connections = toOthers;
+    loop.start();
+  }
+
+  void add(UUID group, Succession succession) {
+    successions.put(group, succession);
+  }
+
+  void remove(UUID group) {
+    successions.remove(group);
+  }
+
+  private Duration run() {
+    evaluate();
+    successions.values().forEach(each -> each.check(of(each.replica())));
+    if (++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
+      needsSync = true;
+    }
+    if (drive.begin(System.nanoTime())) {
+      driveThread.execute(this::probeDrive);
+    }
+    var configuration = root.getRaftConf();
+    links.keySet().removeIf(id -> configuration.getPeer(RaftPeerId.valueOf(id)) == null);
+    for (var peer : configuration.getAllPeers()) {
+      if (!peer.getId().equals(root.getId())) {
+        var link = links.computeIfAbsent(peer.getId().toString(), _ -> new Link());
+        if (link.delay.begin(System.nanoTime())) {
+          var _ = ProbeReply.request(connections, peer.getAddress()).whenComplete(link::finish);
+        }
+      }
+    }
+    return INTERVAL;
+  }
+
+  private void probeDrive() {
+    try {
+      freeBytes = device.getUsableSpace();
+      if (needsSync && freeBytes >= GroupHealth.MIN_FREE_BYTES) {
+        needsSync = false;
+        StalledDevices.probe(folder.path());
+      }
+      drive.succeed(System.nanoTime());
+    } catch (IOException failure) {
+      LOG.debug("cannot probe the drive of the index", failure);
+      needsSync = true;
+      drive.fail();
+    }
+  }
+
+  private void evaluate() {
+    var health = of(root);
+    var found = new TreeMap<String, String>();
+    for (var id : health.servers().keySet()) {
+      health.impairment(id).ifPresent(kind -> found.put(id, kind.description));
+    }
+    impaired = Collections.unmodifiableMap(found);
+    var own = Optional.ofNullable(found.get(folder.replica()));
+    if (own.isPresent()) {
+      if (recentFault.isEmpty()) {
+        LOG.info("index replica {}: avoids leading, because {}", folder.replica(), own.get());
+      }
+      recentFault = own;
+      probation.restart(System.nanoTime());
+    } else if (recentFault.isPresent() && !probation.isRunning(System.nanoTime())) {
+      LOG.info("index replica {}: has recovered, and may lead again", folder.replica());
+      recentFault = Optional.empty();
+    }
+  }
+
+  /** Returns the health of a replica's group, as far as this server knows it. */
+  GroupHealth of(RaftServer.Division replica) {
+    var members = replica.getRaftConf().getCurrentPeers();
+    var servers = new HashMap<String, GroupHealth.Server>();
+    var current = new HashSet<String>();
+    for (var member : members) {
+      var id = member.getId().toString();
+      var link = links.get(id);
+      if (id.equals(folder.replica())) {
+        servers.put(id, report());
+        current.add(id);
+      } else if (link != null) {
+        link.report.ifPresent(report -> servers.put(id, report));
+        if (servers.containsKey(id)
+            && System.nanoTime() - link.reportNanos < MAX_REPORT_AGE.toNanos()) {
+          current.add(id);
+        }
+      }
+    }
+    return new GroupHealth(members.size(), servers, current);
+  }
+
+  private GroupHealth.Server report() {
+    long now = System.nanoTime();
+    var delays = new HashMap<String, Long>();
+    for (var link : links.values()) {
+      link.report.ifPresent(other -> delays.put(other.process(), link.delay.millis(now)));
+    }
+    return new GroupHealth.Server(
+        process, drive.millis(now), freeBytes, delays, staysAway().isPresent());
+  }
+
+  /** Answers a probe of one of this server's replicas. */
+  ProbeReply reply(RaftServer.Division replica) {
+    long term = replica.getInfo().getCurrentTerm();
+    var leader = LeaderCheck.leaderOf(replica);
+    boolean isReached =
+        leader
+            .map(peer -> links.get(peer.getId().toString()))
+            .filter(link -> link.delay.isPrompt(System.nanoTime()))
+            .isPresent();
+    return new ProbeReply(term, leader.map(RaftPeer::getAddress), isReached, report());
+  }
+
+  /** Has the drive probed, because a replica is about to write. */
+  void noteWrite() {
+    needsSync = true;
+  }
+
+  @Override
+  public boolean admitWrite(RaftServer.Division replica) {
+    noteWrite();
+    return freeBytes > IndexFolder.RESERVE_BYTES || !of(replica).dropsBehind(freeBytes);
+  }
+
+  @Override
+  public Optional<String> staysAway() {
+    return isStopping ? Optional.of("it is about to stop") : recentFault;
+  }
+
+  /** Keeps this server away from leading until it ends. */
+  void announceStop() {
+    isStopping = true;
+  }
+
+  /** Returns the present fault of each impaired server, by its id. */
+  Map<String, String> impaired() {
+    return impaired;
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+    driveThread.shutdown();
+    try {
+      var _ = driveThread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

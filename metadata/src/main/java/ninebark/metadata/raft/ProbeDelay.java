@@ -1,0 +1,73 @@
+package ninebark.metadata.raft;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Measures how long the recent probes of one drive or link had to wait. The waits add up and fade
+ * within seconds, so one figure covers a hang, a constant delay and occasional losses.
+ *
+ * <p>Threads: safe. The arguments are readings of {@link System#nanoTime}.
+ */
+final class ProbeDelay {
+  /** A healthy drive or link may take so long, so only the time beyond it counts. */
+  private static final long GRACE_NANOS = Duration.ofMillis(50).toNanos();
+
+  private static final long PROMPT_NANOS = Duration.ofMillis(250).toNanos();
+  private static final double FADE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** The most that a finished wait adds, so that a long outage fades as fast as a short one. */
+  private static final long MAX_WAIT_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private boolean isRunning;
+  private OptionalLong waitingSince = OptionalLong.empty();
+  private long sumNanos;
+  private long answerNanos;
+  private boolean wasPrompt;
+
+  /** Begins a probe; returns false if the previous probe is still running. */
+  synchronized boolean begin(long now) {
+    if (isRunning) {
+      return false;
+    }
+    isRunning = true;
+    waitingSince = OptionalLong.of(waitingSince.orElse(now));
+    return true;
+  }
+
+  /** Ends a probe without an answer. The wait goes on until a later probe succeeds. */
+  synchronized void fail() {
+    isRunning = false;
+  }
+
+  synchronized void succeed(long now) {
+    wasPrompt = waited(now) < PROMPT_NANOS;
+    sumNanos = faded(now) + Math.clamp(waited(now) - GRACE_NANOS, 0, MAX_WAIT_NANOS);
+    answerNanos = now;
+    waitingSince = OptionalLong.empty();
+    isRunning = false;
+  }
+
+  /** Forgets the finished waits. */
+  synchronized void reset() {
+    sumNanos = 0;
+  }
+
+  /** Returns true if the last probe was answered soon, and the present one is not late. */
+  synchronized boolean isPrompt(long now) {
+    return wasPrompt && waited(now) < PROMPT_NANOS;
+  }
+
+  synchronized long millis(long now) {
+    return TimeUnit.NANOSECONDS.toMillis(faded(now) + Math.max(0, waited(now) - GRACE_NANOS));
+  }
+
+  private long waited(long now) {
+    return now - waitingSince.orElse(now);
+  }
+
+  private long faded(long now) {
+    return (long) (sumNanos * StrictMath.exp(Math.min(0, answerNanos - now) / FADE_NANOS));
+  }
+}

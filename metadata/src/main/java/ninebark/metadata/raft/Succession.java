@@ -1,0 +1,82 @@
+package ninebark.metadata.raft;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.TreeSet;
+import ninebark.metadata.ratis.HostedGroups;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a follower replace an impaired leader. It stands for election at once and without a
+ * pre-vote, as if the leader had asked it to. That needs nothing from the leader, whose drive may
+ * hang while its heartbeats still arrive.
+ *
+ * <p>The followers stand one after the other, so that they do not split their votes. Threads: that
+ * of the {@link HealthMonitor}.
+ */
+final class Succession {
+  private static final Logger LOG = LoggerFactory.getLogger(Succession.class);
+
+  /** Rounds of the monitor for which a follower waits for each better successor. */
+  private static final int ROUNDS_PER_RANK = 4;
+
+  private final RaftServer.Division replica;
+  private final HostedGroups groups;
+
+  /** The impaired leader may win again, for example while the third replica resyncs. */
+  private final Probation pause = new Probation(Duration.ofSeconds(1));
+
+  private int impairedRounds;
+
+  Succession(RaftServer.Division replica, HostedGroups groups) {
+    this.replica = replica;
+    this.groups = groups;
+  }
+
+  RaftServer.Division replica() {
+    return replica;
+  }
+
+  void check(GroupHealth health) {
+    long term = replica.getInfo().getCurrentTerm();
+    var leader = Optional.ofNullable(replica.getInfo().getLeaderId());
+    var fault = leader.flatMap(id -> health.impairment(id.toString()));
+    if (fault.isEmpty()) {
+      impairedRounds = 0;
+      return;
+    }
+    impairedRounds++;
+    var others = new ArrayList<>(new TreeSet<>(health.current()));
+    others.remove(leader.get().toString());
+    // The partitions of one leader go to different successors.
+    Collections.rotate(others, replica.getMemberId().getGroupId().getUuid().hashCode());
+    int rank = health.successors(others).indexOf(replica.getId().toString());
+    boolean isItsTurn = impairedRounds > rank * ROUNDS_PER_RANK;
+    if (rank >= 0 && isItsTurn && !pause.isRunning(System.nanoTime())) {
+      var replaced = leader.get();
+      pause.restart(System.nanoTime());
+      Thread.startVirtualThread(() -> stand(replaced, term, fault.get()));
+    }
+  }
+
+  private void stand(RaftPeerId replaced, long term, GroupHealth.Impairment fault) {
+
+    try {
+      if (groups.standAgainst(replica.getMemberId().getGroupId(), term)) {
+        LOG.info(
+            "index replica {}: stands against the leader {}, because {}",
+            replica.getMemberId(),
+            replaced,
+            fault.description);
+      }
+    } catch (IOException refused) {
+      LOG.debug("index replica {}: cannot stand for election", replica.getMemberId(), refused);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package ninebark.metadata.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import ninebark.metadata.folder.IndexFolder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The explorer tests the consequences of these decisions, on running replicas. */
+class GroupHealthTest {
+  private static final long MILLI = 1_000_000;
+
+  /** Each argument has one word for each of the servers a, b and c. */
+  private static GroupHealth health(String drives, String freeMiB, String links, String current) {
+    var servers = new TreeMap<String, GroupHealth.Server>();
+    var ids = List.of("a", "b", "c");
+    for (int at = 0; at < ids.size(); at++) {
+      var delays = new HashMap<String, Long>();
+      for (int to = 0; to < ids.size(); to++) {
+        delays.put(ids.get(to), number(links.split(" ", -1)[at].replace('/', ' '), to));
+      }
+      servers.put(
+          ids.get(at),
+          new GroupHealth.Server(
+              ids.get(at), number(drives, at), number(freeMiB, at) << 20, delays, false));
+    }
+    return new GroupHealth(ids.size(), servers, Set.of(current.split(" ", -1)));
+  }
+
+  private static long number(String words, int position) {
+    return Long.parseLong(words.split(" ", -1)[position]);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a short stall, 500 0 0, 999 999 999, 0/0/0 0/0/0 0/0/0, a b c, ''",
+    "a slow drive, 700 0 100, 999 999 999, 0/0/0 0/0/0 0/0/0, a b c, a DRIVE",
+    "all slow, 5000 2000 1500, 999 999 999, 0/0/0 0/0/0 0/0/0, a b c, ''",
+    "hung among slow, 20000 2000 1500, 999 999 999, 0/0/0 0/0/0 0/0/0, a b c, a DRIVE",
+    "slow but needed, 700 0 0, 999 999 999, 0/0/900 0/0/900 0/0/0, a b, c LINK",
+    "one full, 0 0 0, 100 999 999, 0/0/0 0/0/0 0/0/0, a b c, a SPACE",
+    "two full, 0 0 0, 100 100 999, 0/0/0 0/0/0 0/0/0, a b c, ''",
+    "a firewall, 0 0 0, 999 999 999, 0/0/0 700/0/0 700/0/0, b c, a LINK",
+    "a slow link, 0 0 0, 999 999 999, 0/900/900 900/0/0 900/0/0, a b c, a LINK",
+    "one cut link, 0 0 0, 999 999 999, 0/900/0 900/0/0 0/0/0, a b c, ''",
+    "cut off itself, 0 0 0, 999 999 999, 0/900/900 0/0/0 0/0/0, a, ''",
+    "overload, 0 0 0, 999 999 999, 0/900/900 2000/0/700 2000/700/0, a b c, ''"
+  })
+  void a_member_is_impaired_only_if_a_majority_is_much_better_off(
+      String name, String drives, String freeMiB, String links, String current, String expected) {
+    var health = health(drives, freeMiB, links, current);
+    var found =
+        health.servers().keySet().stream()
+            .flatMap(id -> health.impairment(id).stream().map(kind -> id + " " + kind));
+    assertThat(String.join(" ", found.toList())).as(name).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "100 999 999, a b c, false, true",
+    "50 999 999, a b c, true, true",
+    "50 100 999, a b c, true, false",
+    "50 50 999, a b c, false, false",
+    "50 999 999, a b, false, false",
+    "1 999 999, a b, true, false"
+  })
+  void a_full_replica_drops_behind_unless_the_others_need_it(
+      String freeMiB, String current, boolean dropsBehind, boolean takesData) {
+    var health = health("0 0 0", freeMiB, "0/0/0 0/0/0 0/0/0", current);
+    var beyondReserve =
+        health.current().stream()
+            .map(id -> health.servers().get(id).freeBytes() - IndexFolder.RESERVE_BYTES)
+            .toList();
+    assertThat(health.dropsBehind(number(freeMiB, 0) << 20)).isEqualTo(dropsBehind);
+    assertThat(FreeSpaceGuard.hasRoom(3, beyondReserve)).isEqualTo(takesData);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a spinning drive, 30, 1, false",
+    "rare losses, 250, 20, false",
+    "frequent losses, 250, 4, true",
+    "a slow drive, 250, 1, true"
+  })
+  void delays_add_up_only_if_they_are_frequent(
+      String name, long millis, int period, boolean isImpaired) {
+    var delay = new ProbeDelay();
+    long now = 0;
+    for (int probe = 1; probe <= 100; probe++) {
+      now += HealthMonitor.INTERVAL.toNanos();
+      assertThat(delay.begin(now)).isTrue();
+      now += (probe % period == 0 ? millis : 1) * MILLI;
+      delay.succeed(now);
+    }
+    var health = health(delay.millis(now) + " 0 0", "999 999 999", "0/0/0 0/0/0 0/0/0", "a b c");
+    assertThat(health.impairment("a").isPresent()).as(name).isEqualTo(isImpaired);
+  }
+
+  @Test
+  void a_probation_doubles_with_each_relapse_until_the_faults_are_long_past() {
+    var probation = new Probation(Duration.ofNanos(10));
+    var lengths = new ArrayList<Long>();
+    long now = -1000;
+    for (int pause : List.of(0, 5, 5, 5, 5, 5, 5, 320)) {
+      now += pause;
+      probation.restart(now++);
+      probation.restart(now);
+      long begun = now;
+      while (probation.isRunning(now)) {
+        now++;
+      }
+      lengths.add(now - begun);
+    }
+    assertThat(lengths).containsExactly(10L, 20L, 40L, 80L, 160L, 320L, 320L, 10L);
+  }
+}
