@@ -30,7 +30,7 @@ public final class ClientTools {
    *     {@code prometheus}, {@code minio}, {@code minio-py}, {@code minio-js}, {@code minio-go},
    *     {@code minio-java}, {@code restic}, {@code rclone}, {@code slapd}, {@code kafka}, {@code
    *     nats}, {@code rabbitmq}, {@code mosquitto}, {@code redis}, {@code moto}, {@code garage},
-   *     {@code weed}, {@code fuse}, {@code gcc}, {@code go} or {@code site}
+   *     {@code weed}, {@code fuse}, {@code gcc}, {@code go}, {@code haproxy} or {@code site}
    */
   public static void require(String client, boolean isInstalled) {
     assumeTrue(isAvailable(client, isInstalled), client + ": not installed, test skipped");

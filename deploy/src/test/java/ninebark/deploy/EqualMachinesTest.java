@@ -73,6 +73,9 @@ class EqualMachinesTest {
     machines.join("c", machines.invite("b"));
     awaitRedundancy("c");
     var first = Membership.read(folder.resolve("a")).orElseThrow().self().name();
+    Waiting.await(
+        TIMEOUT,
+        () -> machines.pages("c").json("/status").findValues("roundTripMicros").size() == 6);
     var admin =
         new AdminClient(machines.pages("c").admin(), Optional.empty(), () -> TestStore.ROOT);
     assertThatThrownBy(() -> admin.command("/disks/remove", Map.of("node", first)))

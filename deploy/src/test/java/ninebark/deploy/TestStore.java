@@ -123,8 +123,8 @@ public final class TestStore implements AutoCloseable {
 
   static NinebarkConfig configure(Path data, String yaml) throws Exception {
     var file = data.resolveSibling(data.getFileName() + ".yaml");
-    Files.writeString(
-        file, "data: \"%s\"\nlisten: 127.0.0.1:0\nadmin: 127.0.0.1:0\n%s".formatted(data, yaml));
+    var addresses = yaml.contains("\nadmin:") ? "" : "listen: 127.0.0.1:0\nadmin: 127.0.0.1:0\n";
+    Files.writeString(file, "data: \"%s\"\n%s%s".formatted(data, addresses, yaml));
     return ConfigFile.read(file);
   }
 

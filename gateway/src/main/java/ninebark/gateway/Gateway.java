@@ -493,4 +493,10 @@ public final class Gateway implements Worker.Owner {
     logDelivery.close();
     fetcher.close();
   }
+
+  /** Makes clients reconnect after their next response, so that a load balancer can move them. */
+  public void endKeepAlive() {
+    website.ifPresent(HttpServer::endKeepAlive);
+    server.endKeepAlive();
+  }
 }

@@ -3,7 +3,6 @@ package ninebark.gateway;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
 import ninebark.gateway.client.LocalClient;
 import ninebark.gateway.record.AccessLog;
 import ninebark.storagenode.failure.Failures;
@@ -12,16 +11,12 @@ import ninebark.storagenode.failure.Failures;
  * Health probe of the gateway: a signed request to its own port. Only a response to it proves that
  * clients are served. It looks up a bucket in the index; the bucket need not exist.
  *
- * <p>Threads: safe. Invariant: one request at a time, and at most one per second.
+ * <p>Threads: safe.
  */
 public final class SelfRequest {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  private static final long MIN_INTERVAL_NANOS = 1_000_000_000;
 
   private final LocalClient client;
-  private final ReentrantLock lock = new ReentrantLock();
-  private Optional<String> problem = Optional.empty();
-  private long sentNanos = System.nanoTime() - MIN_INTERVAL_NANOS;
 
   public SelfRequest(LocalClient client) {
     this.client = client;
@@ -29,19 +24,6 @@ public final class SelfRequest {
 
   /** Returns the reason why the gateway does not serve clients; empty if it does. */
   public Optional<String> problem() {
-    lock.lock();
-    try {
-      if (System.nanoTime() - sentNanos >= MIN_INTERVAL_NANOS) {
-        problem = send();
-        sentNanos = System.nanoTime();
-      }
-      return problem;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private Optional<String> send() {
     try {
       var response =
           client.send("GET", "/" + AccessLog.HEALTH_BUCKET, "location", new byte[0], TIMEOUT);

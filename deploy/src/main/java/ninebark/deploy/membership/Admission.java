@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import ninebark.deploy.admin.status.Links;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootCredentials;
@@ -57,6 +59,7 @@ public final class Admission implements AutoCloseable {
   private volatile Optional<StoreKeys> storeKeys = Optional.empty();
   private volatile Optional<Cluster> cluster = Optional.empty();
   private volatile Conditions conditions = Optional::empty;
+  private volatile Supplier<Links> links = () -> Links.NONE;
 
   /** The keys of the store, which a new machine receives unless it only stores. */
   public record StoreKeys(
@@ -136,6 +139,10 @@ public final class Admission implements AutoCloseable {
 
   public void setStoreKeys(StoreKeys keys) {
     storeKeys = Optional.of(keys);
+  }
+
+  public void setLinks(Supplier<Links> own) {
+    links = own;
   }
 
   public void setCluster(Cluster running) {
@@ -232,6 +239,9 @@ public final class Admission implements AutoCloseable {
 
     @Override
     public String respond(String key, Optional<String> secret, String request) {
+      if (request.equals(LinkSurvey.REQUEST) && member.get().machines().isMember(key)) {
+        return AdminJson.write(links.get());
+      }
       try {
         return AdminJson.write(
             secret.isPresent() ? admit(member, key, secret.get(), request) : greet(key, request));

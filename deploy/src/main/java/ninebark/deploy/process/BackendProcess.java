@@ -3,7 +3,6 @@ package ninebark.deploy.process;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -19,12 +18,10 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.access.identities.RootKeyUpdates;
 import ninebark.gateway.http.HttpServer;
 import ninebark.gateway.services.admin.AdminServer;
-import ninebark.metadata.Query;
 import ninebark.scrubber.scrub.IndexScrub;
 import ninebark.storagenode.DataCipher;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
-import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
@@ -70,6 +67,7 @@ public final class BackendProcess implements ServerProcess {
     var voter = backend.flatMap(MemberBackend::voter);
     resources.workers().bind(meters);
     var root = place.folder().root();
+    var reads = backend.map(present -> new ReadProbe(present.index(), Optional::empty));
     admin =
         AdminServer.start(
             config.admin(),
@@ -77,7 +75,7 @@ public final class BackendProcess implements ServerProcess {
             ListenerCertificates.open(config.tls(), meters),
             new AdminServer.Monitoring(
                 root,
-                this::reasonsNotReady,
+                () -> reads.flatMap(ReadProbe::problem).stream().toList(),
                 meters::scrape,
                 MetricsToken.obtain(inputs.environment(), root)),
             Optional.empty(),
@@ -131,18 +129,6 @@ public final class BackendProcess implements ServerProcess {
           }
           return KEYS_INTERVAL;
         });
-  }
-
-  /** Returns why the replica cannot be used: it needs a leader. */
-  private List<String> reasonsNotReady() {
-    if (backend.isPresent()) {
-      try {
-        backend.get().index().query(new Query.ReadGcWatermark());
-      } catch (IOException offline) {
-        return List.of("the index does not respond: " + Failures.describe(offline));
-      }
-    }
-    return List.of();
   }
 
   public String startupText() {

@@ -1,6 +1,7 @@
 package ninebark.deploy.process;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,6 +10,7 @@ import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.ClusterIndex;
 import ninebark.deploy.membership.FirstMember;
 import ninebark.deploy.membership.IndexVoter;
+import ninebark.deploy.membership.LinkSurvey;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberClasses;
@@ -46,6 +48,9 @@ import org.slf4j.LoggerFactory;
 final class MemberBackend implements Backend {
   private static final Logger LOG = LoggerFactory.getLogger(MemberBackend.class);
 
+  /** The time for the running requests of other machines at a stop. They retry longer tasks. */
+  private static final Duration PEER_DRAIN_TIMEOUT = Duration.ofSeconds(2);
+
   private final Store.Inputs inputs;
   private final Optional<SelfRepairingIndex> replica;
   private final Index index;
@@ -53,6 +58,7 @@ final class MemberBackend implements Backend {
   final Member member;
   final Optional<LocalDisks> ownDisks;
   final StorageNodes nodes;
+  final LinkSurvey links;
   final ClusterIndex replicas;
 
   /** The connection to the Raft group of the root partition. */
@@ -73,6 +79,8 @@ final class MemberBackend implements Backend {
     var folder = place.folder();
     ownDisks = serveDisks(inputs, member, memory);
     nodes = resources.add(member.identity().connect(Set.of(), inputs.meters()));
+    links = new LinkSurvey(member.file(), nodes);
+    place.admission().setLinks(links::own);
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
     replica =
         member.self().has(ProcessRole.INDEX)
@@ -110,7 +118,8 @@ final class MemberBackend implements Backend {
     var traces =
         resources.add(
             TraceExport.start(inputs.config().traces(), inputs.name(), Version.ofBuild()));
-    resources.add(member.serve(disks, traces, inputs.meters()));
+    var server = resources.add(member.serve(disks, traces, inputs.meters()));
+    resources.add(() -> server.drain(Deadline.after(PEER_DRAIN_TIMEOUT)));
     return Optional.of(disks);
   }
 

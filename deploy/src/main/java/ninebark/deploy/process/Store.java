@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +26,7 @@ import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.time.ProcessClock;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.file.Drives;
@@ -228,6 +230,21 @@ public final class Store implements ServerProcess {
   /** Closes the gateway first, because its last requests still need everything else. */
   @Override
   public void close() {
+    if (data.cluster().isPresent() && !admin.readiness.isStopping()) {
+      withdraw();
+    }
     resources.close();
+  }
+
+  /** Lets the other machines take over, while this machine still serves all requests. */
+  private void withdraw() {
+    var notice =
+        Deadline.after(Collections.min(List.of(admin.readiness.beginStopping(), drainTimeout)));
+    s3.gateway.endKeepAlive();
+    try {
+      Thread.sleep(notice.left());
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -40,8 +40,10 @@ import ninebark.deploy.admin.replicate.ReplicateEndpoints;
 import ninebark.deploy.admin.scrub.ScrubEndpoints;
 import ninebark.deploy.admin.status.ConfiguredClass;
 import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.admin.status.Links;
 import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.admin.status.ServerReport;
+import ninebark.deploy.admin.status.SlowParts;
 import ninebark.deploy.admin.status.StatusCollector;
 import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.tier.TierEndpoints;
@@ -72,7 +74,6 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.FailedCommandMonitor;
 import ninebark.metadata.PartitionPlacement;
-import ninebark.metadata.Query;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
@@ -81,7 +82,6 @@ import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.storagenode.background.Cost;
-import ninebark.storagenode.failure.Failures;
 
 /**
  * The last part of a {@link Store}: monitors, status, and the admin listener with its endpoints.
@@ -109,12 +109,7 @@ final class StoreAdmin {
   final DurabilityMonitor durability;
   final StatusCollector status;
   final HttpServer listener;
-
-  /**
-   * False until the data folder names the addresses of this start. The listener opens earlier, and
-   * a script that has waited for readiness would otherwise be sent to those of the previous start.
-   */
-  private volatile boolean isPublished;
+  final Readiness readiness;
 
   StoreAdmin(Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3)
       throws IOException, ConfigException {
@@ -153,6 +148,8 @@ final class StoreAdmin {
                             workers.isBackgroundLeader,
                             meters)));
     status = resources.add(statusCollector());
+    var reads = new ReadProbe(data.index, new SelfRequest(s3.localClient())::problem);
+    readiness = new Readiness(() -> reasonsNotReady(reads), System::nanoTime);
     resources.workers().bind(meters);
     listener =
         listener(
@@ -161,10 +158,11 @@ final class StoreAdmin {
     if (config.gateway().minioCompatibility().publicMetrics()) {
       gateway.minio().publishMetrics(this::metrics);
     }
-    gateway.minio().setReport(new ServerReport(status, this::reasonsNotReady, Version.ofBuild()));
+    gateway.minio().setReport(new ServerReport(status, readiness::check, Version.ofBuild()));
     resources.add(() -> listener.close(Duration.ZERO));
     resources.add(localServer().publish());
-    isPublished = true;
+    // Until now, the data folder would have sent a script to the addresses of the previous start.
+    readiness.beginServing();
   }
 
   void start() {
@@ -231,7 +229,11 @@ final class StoreAdmin {
         new LifecycleEndpoints(data.index, workers.rules, order, costs, config.lifecycle(), clock)
             .endpoints(workers.lifecycle));
     endpoints.putAll(
-        StatusEndpoints.of(s3.url(gateway.address()), status, gateway.recentRequests()));
+        StatusEndpoints.of(
+            s3.url(gateway.address()),
+            status,
+            () -> data.cluster().map(cluster -> cluster.links.all()).orElse(Links.NONE),
+            gateway.recentRequests()));
     endpoints.putAll(AccessEndpoints.of(gateway.explainer()));
     endpoints.putAll(new DenialEndpoints(data.folder.audit()).endpoints());
     endpoints.putAll(
@@ -333,6 +335,8 @@ final class StoreAdmin {
             data.cluster()
                 .map(cluster -> () -> cluster.indexMembers.list(StatusCollector.INTERVAL)),
             () -> machines().replicas(),
+            data.index::stall,
+            this::slowParts,
             this::memberStatus,
             () -> data.mirrors().map(IndexMirrors::state).orElse(IndexMirrors.State.COMPLETE),
             Optional.of(config.data())
@@ -371,6 +375,10 @@ final class StoreAdmin {
         meters);
   }
 
+  private SlowParts slowParts() {
+    return new SlowParts(workers.stripes.slowDisks(), Map.of());
+  }
+
   KeyStatus keyStatus() {
     return keys.status(keyService.flatMap(KeyServiceMonitor::fault), keyUses.deletions());
   }
@@ -387,7 +395,7 @@ final class StoreAdmin {
 
   private HttpServer listener(Map<String, AdminEndpoint> endpoints, String metricsToken)
       throws IOException {
-    var request = new SelfRequest(s3.localClient());
+
     var authorizer =
         new AdminAuthorizer(
             gateway.identities().accounts(), gateway.identities(), StoreData.ROOT, clock.machine());
@@ -397,12 +405,9 @@ final class StoreAdmin {
         s3.certificates,
         new AdminServer.Monitoring(
             data.folder.root(),
-            () -> {
-              var reasons = new ArrayList<>(reasonsNotReady());
-              request.problem().ifPresent(reasons::add);
-              return reasons;
-            },
-            Optional.of(status::reasonsNotRedundant),
+            readiness::check,
+            Optional.of(
+                () -> readiness.isStopping() ? readiness.check() : status.reasonsNotRedundant()),
             this::metrics,
             metricsToken),
         Optional.of(new AdminServer.ProtectedEndpoints(authorizer, endpoints, s3.audit)),
@@ -413,18 +418,10 @@ final class StoreAdmin {
     return gateway.identities().accounts().all().stream().map(Account::id).toList();
   }
 
-  private List<String> reasonsNotReady() {
-    if (!isPublished) {
-      return List.of("the server is starting");
-    }
-    var reasons = new ArrayList<String>();
-    try {
-      data.index.query(new Query.ReadGcWatermark());
-    } catch (IOException offline) {
-      reasons.add("the index does not respond: " + Failures.describe(offline));
-    }
-    reasons.addAll(status.reasonsNotReady());
-    return reasons;
+  private List<String> reasonsNotReady(ReadProbe reads) {
+    return Stream.of(reads.problem(), data.index.stall(), status.reasonNotReady())
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   private List<ConfiguredClass> configuredClasses() {

@@ -34,7 +34,6 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.CurrentClusterMap;
-import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.mirror.IndexMirrors;
@@ -76,7 +75,7 @@ final class StoreData {
   final RootKeys rootKeys;
   final DataCipher cipher;
   final Accounts accounts;
-  final Index index;
+  final WatchedIndex index;
   final Timekeeper time;
   final RestoreHold hold;
   final CurrentClusterMap map;
@@ -115,7 +114,7 @@ final class StoreData {
           case StorePlace.InCluster inCluster ->
               new MemberBackend(inputs, inCluster, memory, panic);
         };
-    index = backend.index();
+    index = new WatchedIndex(backend.index(), config.disk().spinUpTime(), System::nanoTime);
     time = backend.time();
     hold = new RestoreHold(index);
     if (Files.exists(folder.pendingHold())) {

@@ -708,7 +708,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return !exchange.head().keepAlive()
         || continueUnsent
         || !exchange.incoming().isReceived()
-        || server.isDraining();
+        || !server.keepsConnections();
   }
 
   void respond(Exchange exchange, ResponseHead head, byte[] body, OptionalLong length) {

@@ -2,7 +2,9 @@ package ninebark.gateway.http;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.SocketAddress;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -343,6 +345,19 @@ public final class Exchange {
     /** Ends the response after its last byte was written. */
     public void finish() {
       connection.finish(Exchange.this, chunked);
+    }
+  }
+
+  /** Returns true if the client has one of this machine's addresses. */
+  public boolean isFromThisMachine() {
+    return clientAddress().filter(Exchange::isOwn).isPresent();
+  }
+
+  private static boolean isOwn(InetAddress address) {
+    try {
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException unknown) {
+      return false;
     }
   }
 }

@@ -80,6 +80,7 @@ public final class HttpServer {
   private final Condition idle = lock.newCondition();
   private final Channel listener;
   private volatile boolean draining;
+  private volatile boolean keepsConnections = true;
 
   // The periodic check ends with the clock; its future is not needed.
   @SuppressWarnings("FutureReturnValueIgnored")
@@ -188,6 +189,7 @@ public final class HttpServer {
    * at most for the grace period. Then closes all connections.
    */
   public void close(Duration grace) {
+    endKeepAlive();
     draining = true;
     listener.close().awaitUninterruptibly();
     connections.forEach(Connection::drain);
@@ -242,6 +244,15 @@ public final class HttpServer {
   /** Returns true if the listener serves HTTPS. */
   boolean isEncrypted() {
     return certificates.isPresent();
+  }
+
+  /** Makes each further response the last of its connection, and says so to the client. */
+  public void endKeepAlive() {
+    keepsConnections = false;
+  }
+
+  boolean keepsConnections() {
+    return keepsConnections;
   }
 
   boolean isDraining() {

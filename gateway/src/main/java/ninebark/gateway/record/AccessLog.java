@@ -1,6 +1,5 @@
 package ninebark.gateway.record;
 
-import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import ninebark.gateway.http.Exchange;
 import ninebark.storagenode.wire.AddressText;
@@ -19,7 +18,7 @@ public final class AccessLog {
   private AccessLog() {}
 
   public static void write(AccessRecord accessRecord, Exchange exchange, long nanos) {
-    if (!LOG.isInfoEnabled() || isPassedHealthCheck(accessRecord, exchange)) {
+    if (!LOG.isInfoEnabled() || isHealthCheck(accessRecord, exchange)) {
       return;
     }
     var line = new StringBuilder(320);
@@ -41,11 +40,11 @@ public final class AccessLog {
   }
 
   /** Kubernetes causes such a request every five seconds, and each would look like a failure. */
-  private static boolean isPassedHealthCheck(AccessRecord accessRecord, Exchange exchange) {
+  private static boolean isHealthCheck(AccessRecord accessRecord, Exchange exchange) {
     return accessRecord.bucket.equals(HEALTH_BUCKET)
         && accessRecord.label().equals("GetBucketLocation")
-        && accessRecord.status == 404
-        && exchange.clientAddress().filter(InetAddress::isLoopbackAddress).isPresent();
+        && (accessRecord.status == 404 || accessRecord.status >= 500)
+        && exchange.isFromThisMachine();
   }
 
   private static void number(StringBuilder line, String name, long value) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -86,6 +87,12 @@ final class NodeClient implements AutoCloseable {
   private volatile Optional<Message.Welcome> welcome = Optional.empty();
   private volatile String lastFailure = "not reached yet";
 
+  /** The moving average of the time for a status request, or 0 before the first reply. */
+  private final AtomicLong roundTripNanos = new AtomicLong();
+
+  /** The time at which the node last went online or offline. */
+  private volatile long changedNanos = System.nanoTime();
+
   /**
    * @param idleInterval returns the time between two status requests while no other request is sent
    * @param transferred takes the bytes of shards that this client has read or written
@@ -126,6 +133,13 @@ final class NodeClient implements AutoCloseable {
 
   boolean isUp() {
     return !usable.isEmpty();
+  }
+
+  StorageNodes.Contact contact() {
+    return new StorageNodes.Contact(
+        node(),
+        isUp() ? Optional.of(Duration.ofNanos(roundTripNanos.get())) : Optional.empty(),
+        Duration.ofNanos(System.nanoTime() - changedNanos));
   }
 
   String lastFailure() {
@@ -260,6 +274,7 @@ final class NodeClient implements AutoCloseable {
       usable.add(connection);
       firstAttempt.countDown();
       if (first) {
+        changedNanos = System.nanoTime();
         LOG.info("{} is online", address);
       }
       var nextIdlePoll = Deadline.after(idleInterval.get());
@@ -272,7 +287,9 @@ final class NodeClient implements AutoCloseable {
         connection.expireStarted();
       }
     } finally {
-      usable.remove(connection);
+      if (usable.remove(connection) && !isUp()) {
+        changedNanos = System.nanoTime();
+      }
       connection.close();
       if (!isUp() && closing.getCount() > 0) {
         LOG.warn("{} is offline", address);
@@ -351,6 +368,7 @@ final class NodeClient implements AutoCloseable {
   /** Requests the node's status. A node that sends other data meanwhile counts as responsive. */
   private void readStatus(NodeConnection connection) throws IOException {
     int silences = 0;
+    long beganNanos = System.nanoTime();
     while (true) {
       try {
         var reply =
@@ -359,6 +377,9 @@ final class NodeClient implements AutoCloseable {
         if (!(reply instanceof Message.NodeStatus status)) {
           throw new IOException("unexpected reply to a status request");
         }
+        roundTripNanos.accumulateAndGet(
+            System.nanoTime() - beganNanos,
+            (mean, last) -> mean == 0 ? last : (3 * mean + last) / 4);
         var rebuilds = rebuilds(connection, status);
         for (var disk : status.disks()) {
           var percent = rebuilds.get(disk.disk());

@@ -3,6 +3,7 @@ package ninebark.storagenode.wire;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import ninebark.storagenode.Deadline;
 
 /**
  * The requests of one connection that are being served. While they or their bytes are too many, the
@@ -69,6 +70,18 @@ final class ServedRequests {
     try {
       while (count > 0) {
         idle.awaitUninterruptibly();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void awaitIdle(Deadline deadline) throws InterruptedException {
+    lock.lock();
+    try {
+      long nanos = deadline.left().toNanos();
+      while (count > 0 && nanos > 0) {
+        nanos = idle.awaitNanos(nanos);
       }
     } finally {
       lock.unlock();

@@ -593,6 +593,7 @@ final class ServerConnection implements FrameChannel.Endpoint {
   }
 
   private ShardDisk disk(DiskId id) throws DiskOfflineException {
+    server.requireServing();
     return server
         .disks()
         .disk(id)
@@ -624,5 +625,9 @@ final class ServerConnection implements FrameChannel.Endpoint {
   /** Waits until no request of this connection touches a disk or memory. */
   void awaitIdle() {
     requests.awaitIdle();
+  }
+
+  void awaitIdle(Deadline deadline) throws InterruptedException {
+    requests.awaitIdle(deadline);
   }
 }

@@ -64,6 +64,14 @@ public final class StorageNodes implements AutoCloseable {
   /** A node, with the reason if it is offline. */
   public record NodeState(String node, Optional<String> offlineReason) {}
 
+  /**
+   * The connection to a node.
+   *
+   * @param roundTrip empty while there is no connection
+   * @param age the time since the connection was made or lost
+   */
+  public record Contact(String node, Optional<Duration> roundTrip, Duration age) {}
+
   private StorageNodes(
       UUID cluster,
       String caller,
@@ -174,6 +182,10 @@ public final class StorageNodes implements AutoCloseable {
                     client.node(),
                     client.isUp() ? Optional.empty() : Optional.of(client.lastFailure())))
         .toList();
+  }
+
+  public List<Contact> contacts() {
+    return nodes.clients.values().stream().map(NodeClient::contact).toList();
   }
 
   /** Describes the offline nodes and the reasons in one line. */

@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskOfflineException;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.failure.Failures;
@@ -211,6 +212,7 @@ public final class WireServer implements AutoCloseable {
 
   DiskTask.Result run(Message.RunTask request, MemorySegment output, Deadline deadline)
       throws IOException {
+    requireServing();
     try (var ofTask = peers.forTask(request.peers())) {
       return tasks.serve(request.disk(), request.task(), ofTask, output, deadline);
     }
@@ -267,6 +269,20 @@ public final class WireServer implements AutoCloseable {
 
   void remove(ServerConnection connection) {
     connections.remove(connection);
+  }
+
+  /** Refuses further use of the disks, and waits until running requests have sent their replies. */
+  public void drain(Deadline deadline) throws InterruptedException {
+    closing = true;
+    for (var connection : connections) {
+      connection.awaitIdle(deadline);
+    }
+  }
+
+  void requireServing() throws DiskOfflineException {
+    if (closing) {
+      throw new DiskOfflineException("it is stopping");
+    }
   }
 
   @Override

@@ -33,6 +33,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -628,6 +629,50 @@ class WireTest {
     resources.remove(nodes);
     nodes.close();
     await(() -> stopped.getCount() == 0);
+  }
+
+  @Test
+  void a_node_that_stops_answers_running_requests_and_refuses_new_requests() throws Exception {
+    var proceed = new Semaphore(0);
+    view =
+        disks -> {
+          var real = disks.all().iterator().next();
+          var waiting =
+              Proxy.newProxyInstance(
+                  ShardDisk.class.getClassLoader(),
+                  new Class<?>[] {ShardDisk.class},
+                  (_, method, arguments) -> {
+                    if (method.getName().equals("list")) {
+                      proceed.acquire();
+                    }
+                    return method.invoke(real, arguments);
+                  });
+          return returning(Disks.class, disks, "disk", Optional.of(waiting));
+        };
+    var server = node(1, 0).server;
+    var nodes = connectAll();
+    var locations = nodes.diskLocations();
+    var disk = nodes.disks(locations).disk(locations.getFirst().disk()).orElseThrow();
+    var listing = new FutureTask<>(() -> disk.list(Optional.empty(), 1));
+    Thread.startVirtualThread(listing);
+    await(proceed::hasQueuedThreads);
+    var stop =
+        Thread.startVirtualThread(
+            new FutureTask<>(
+                () -> {
+                  server.drain(Deadline.after(TIMEOUT));
+                  running.remove("node-1").stop();
+                  return null;
+                }));
+    try {
+      await(() -> stop.getState() == Thread.State.TIMED_WAITING);
+      assertThatThrownBy(() -> disk.label(new ShardKey(new GroupId(0), new StripeId(1, 1), 0)))
+          .hasMessageContaining("it is stopping");
+    } finally {
+      proceed.release();
+    }
+    assertThat(listing.get()).isEmpty();
+    stop.join();
   }
 
   @Test

@@ -245,6 +245,22 @@ enum FindingText {
       Level.WARNING,
       "machine {nas-2} is offline: {connection refused}",
       "start it; if it will not return, replace it: 'ninebark node invite --replace {nas-2}', or rebuild its data on the others: 'ninebark node fail {nas-2}'"),
+  MACHINE_SLOW(
+      Level.WARNING,
+      "machine {nas-2} or the link to it is much slower than the others, so its disks are avoided",
+      "check its network if the round trip to it is long, and otherwise its drives and its load"),
+  DISK_AVOIDED(
+      Level.WARNING,
+      "disk {/mnt/d2} is much slower than the others, so it is avoided",
+      "check its drive and its cable, and whether another program uses it"),
+  REPLICA_IMPAIRED(
+      Level.WARNING,
+      "the index avoids its replica on {nas-2}, because {its index drive is slow or hangs}",
+      "stop no other machine; check the network of that machine, and the drive with its data folder"),
+  LINK_DOWN(
+      Level.WARNING,
+      "the link between {nas-1} and {nas-2} does not work, although both machines run",
+      "check the cables, switches, firewalls and MTU between them, and do not replace either machine"),
   MACHINE_NOT_JOINED(
       Level.WARNING,
       "machine {nas-4} was admitted, but has not started yet",

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,6 +53,7 @@ import ninebark.scrubber.scrub.ScrubScheduler;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
@@ -66,7 +70,7 @@ import ninebark.storagenode.wire.StorageNodes;
  * Collects the state of all parts of the store.
  *
  * <p>A thread of its own queries the index, which may be slow. All other sources are read on
- * demand, so that a status request never waits.
+ * demand, and those that need the index or a drive get only a short time.
  *
  * <p>Threads: safe for any number.
  */
@@ -79,11 +83,15 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private static final int MAX_MIGRATING = 1_000;
 
+  /** A slow part is reported after so many collections, so that a single delay raises no alarm. */
+  private static final int SLOW_COLLECTIONS = 5;
+
   /**
    * The parts of the store.
    *
    * @param nodes no storage nodes if the disks are in this process
    * @param replicas empty if the only index replica is in this process
+   * @param writeStall describes a stall of this process's writes to the index
    * @param member returns the state of a cluster; empty for a single server
    * @param mirrors the protection of the only replica by mirrors
    * @param failedFolder the configured data folder if the server had to use another folder
@@ -109,6 +117,8 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
       Supplier<List<ConfiguredClass>> classes,
       Optional<ReplicaSource> replicas,
       Supplier<List<IndexPeer>> configuredReplicas,
+      Supplier<Optional<String>> writeStall,
+      Supplier<SlowParts> slowParts,
       Supplier<Optional<MemberStatus>> member,
       Supplier<IndexMirrors.State> mirrors,
       Optional<Path> failedFolder,
@@ -158,10 +168,16 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private final Growth growth = new Growth();
   private final DiskRestorations restorations = new DiskRestorations();
   private final BackgroundLoop loop;
+  private final RecentResult<StatusSnapshot.Recovery> recovery =
+      new RecentResult<>(Duration.ZERO, this::readRecovery);
+  private final RecentResult<KeyStatus> keys;
   private volatile IndexState index;
   private volatile List<String> migrating = List.of();
   private volatile StatusSnapshot.Recovery lastRecovery = StatusSnapshot.Recovery.NONE;
   private int collections;
+  private final Deque<SlowParts> recentlySlow =
+      new ArrayDeque<>(Collections.nCopies(SLOW_COLLECTIONS, SlowParts.NONE));
+  private volatile SlowParts lastinglySlow = SlowParts.NONE;
 
   /** Empty while the server starts: the first evaluation runs beside the start, not before it. */
   private volatile Optional<StatusEvaluation> newest = Optional.empty();
@@ -173,6 +189,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private StatusCollector(Sources sources, InstantSource clock, MeterRegistry meters) {
     this.sources = sources;
     this.clock = clock;
+    keys = new RecentResult<>(Duration.ZERO, sources.keys());
     index =
         new IndexState(
             sources.replicas().isEmpty()
@@ -257,6 +274,9 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
             replicas(),
             query(new Query.CountGarbage()),
             query(new Query.ListReencodings()).flatMap(Reencoding::automatic));
+    recentlySlow.removeFirst();
+    recentlySlow.addLast(sources.slowParts().get());
+    lastinglySlow = recentlySlow.stream().reduce(SlowParts::alsoIn).orElseThrow();
     var now = evaluate();
     newest = Optional.of(now);
     growth.add(clock.instant(), StatusView.used(now.snapshot()));
@@ -377,9 +397,15 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   /** Evaluates the current state, with the results of the last queries to the index. */
   StatusEvaluation evaluate() {
+    var snapshot = snapshot();
     return newest
-        .map(last -> last.next(snapshot()))
-        .orElseGet(() -> StatusEvaluation.of(snapshot()));
+        .map(last -> last.next(snapshot))
+        .orElseGet(() -> StatusEvaluation.of(snapshot))
+        .withCauses(slowParts(snapshot));
+  }
+
+  private List<Finding> slowParts(StatusSnapshot snapshot) {
+    return sources.slowParts().get().alsoIn(lastinglySlow).findings(snapshot);
   }
 
   private StatusEvaluation newest() {
@@ -399,9 +425,10 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
                 az ->
                     "without %s, reads %s, and writes %s"
                         .formatted(az.az(), az.reads(), az.writes()));
-    return Stream.concat(
-            azFailures, now.snapshot().dataFolders().gaps().stream().map(Finding::what))
-        .toList();
+    var faults =
+        Stream.concat(
+            now.snapshot().dataFolders().gaps().stream(), slowParts(now.snapshot()).stream());
+    return Stream.concat(azFailures, faults.map(Finding::what)).toList();
   }
 
   /** Returns the reason why the index or the keys cannot do without a disk yet. */
@@ -410,13 +437,13 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns why this process cannot serve requests: it reaches no disk. */
-  public List<String> reasonsNotReady() {
-    var now = evaluate();
+  public Optional<String> reasonNotReady() {
     boolean none =
-        !now.kinds().isEmpty()
-            && now.snapshot().map().disks().stream()
-                .noneMatch(place -> now.snapshot().isReadable(place.disk()));
-    return none ? List.of("no disk can be reached from this process") : List.of();
+        sources.map().get().disks().stream()
+                .allMatch(
+                    place -> sources.disks().status(place.disk()).state() == DiskState.OFFLINE)
+            && sources.classes().get().stream().anyMatch(one -> one.refusal().isEmpty());
+    return none ? Optional.of("no disk can be reached from this process") : Optional.empty();
   }
 
   private StatusSnapshot snapshot() {
@@ -444,7 +471,13 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         nodes.isEmpty(),
         offline,
         sources.classes().get(),
-        sources.replicas().isEmpty() ? single(sources) : known.replicas,
+        sources.replicas().isEmpty()
+            ? single(sources)
+            : sources
+                .writeStall()
+                .get()
+                .<Replicas>map(Replicas.Unavailable::new)
+                .orElse(known.replicas),
         sources.member().get(),
         sources.isBackgroundLeader().getAsBoolean(),
         work(known, map, disks),
@@ -458,7 +491,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.time().get(),
         sources.quotas().get(),
         sources.certificateExpiry().get(),
-        sources.keys().get(),
+        keys.get(INTERVAL).orElseGet(sources.keys()),
         sources.durability().get(),
         sources.auditFailure().get(),
         sources.uncopiedAudit().get(),
@@ -468,14 +501,14 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.partitions().get(),
         sources.backup().get(),
         sources.tiers().get(),
-        recovery(),
+        recovery.get(INTERVAL).orElse(lastRecovery),
         sources.sites().get(),
         sources.failedCommands().newest(),
         sources.workers().statuses());
   }
 
   /** It is read on demand, so that the first status after a restore shows the hold. */
-  private StatusSnapshot.Recovery recovery() {
+  private StatusSnapshot.Recovery readRecovery() {
     try {
       var hold = new RestoreHold(sources.index());
       var state = hold.state();

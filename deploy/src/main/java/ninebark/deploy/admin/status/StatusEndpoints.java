@@ -1,6 +1,7 @@
 package ninebark.deploy.admin.status;
 
 import java.util.Map;
+import java.util.function.Supplier;
 import ninebark.gateway.record.RecentRequests;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -20,14 +21,15 @@ public final class StatusEndpoints {
    * @param endpoint the URL for S3 requests to this server
    */
   public static Map<String, AdminEndpoint> of(
-      String endpoint, StatusCollector collector, RecentRequests requests) {
+      String endpoint, StatusCollector collector, Supplier<Links> survey, RecentRequests requests) {
     return Map.of(
         STATUS,
         AdminEndpoint.get(
             AdminAction.GET_STATUS,
             _ -> {
-              var now = collector.evaluate();
-              return Response.json(StatusView.of(endpoint, now, collector.forecast(now)));
+              var links = survey.get();
+              var now = collector.evaluate().withCauses(links.findings());
+              return Response.json(StatusView.of(endpoint, now, links, collector.forecast(now)));
             }),
         REQUESTS,
         AdminEndpoint.get(AdminAction.GET_STATUS, _ -> Response.json(requests.periods())));

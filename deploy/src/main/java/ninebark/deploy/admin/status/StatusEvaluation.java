@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import ninebark.storagenode.StripeKind;
 
 /**
@@ -65,6 +66,19 @@ record StatusEvaluation(
       kinds.computeIfAbsent(earlier, kind -> GroupTolerance.of(kind, false, snapshot));
     }
     return Collections.unmodifiableMap(kinds);
+  }
+
+  /**
+   * Adds faults of running parts. They stand first in their level, and withdraw the note that any
+   * machine may fail.
+   */
+  StatusEvaluation withCauses(List<Finding> causes) {
+    var note = FindingText.ANY_MACHINE_MAY_FAIL.with();
+    var all =
+        Stream.concat(causes.stream(), findings.stream())
+            .filter(finding -> causes.isEmpty() || !finding.equals(note))
+            .sorted(Comparator.comparing(Finding::level).reversed());
+    return new StatusEvaluation(snapshot, all.toList(), kinds, azs);
   }
 
   Finding.Level health() {

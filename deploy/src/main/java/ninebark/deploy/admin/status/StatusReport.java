@@ -42,6 +42,7 @@ final class StatusReport {
         .append('\n')
         .append(status.hasLocalDisks() ? disks(status) : nodes(status))
         .append('\n')
+        .append(status.links().isEmpty() ? "" : new Links(status.links()).table() + "\n")
         .append(
             status
                 .durability()

@@ -45,6 +45,7 @@ public record StatusView(
     List<Classes> classes,
     Index index,
     List<Node> nodes,
+    List<Links.Link> links,
     boolean hasLocalDisks,
     List<Disk> disks,
     Work work) {
@@ -173,7 +174,8 @@ public record StatusView(
   /** Data older than a day that was re-encoded today, or could not be. */
   record DailyReencoding(boolean running, Instant started, long bytes, long failedVersions) {}
 
-  static StatusView of(String endpoint, StatusEvaluation now, Optional<Growth.Forecast> forecast) {
+  static StatusView of(
+      String endpoint, StatusEvaluation now, Links links, Optional<Growth.Forecast> forecast) {
     var snapshot = now.snapshot();
     return new StatusView(
         snapshot.at(),
@@ -190,6 +192,7 @@ public record StatusView(
         classes(now),
         index(snapshot),
         nodes(snapshot),
+        links.all(),
         snapshot.hasLocalDisks(),
         snapshot.map().disks().stream().map(place -> disk(place, snapshot)).toList(),
         work(snapshot));

@@ -283,7 +283,7 @@ class StatusEvaluationTest {
                 "disk /mnt/d3 (/dev/sdd1, serial WD-3) is offline: its folder is gone or no longer"
                     + " mounted; 1 more drive may fail without data loss",
                 "mount it again; to replace the drive: 'ninebark disk replace /mnt/d3'"));
-    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty())))
+    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty())))
         .containsPattern("any 2 of 8 +1 +work")
         .contains("7 of 8 disks are online", "S3 requests are answered at " + ENDPOINT + ".")
         .doesNotContainIgnoringCase("node")
@@ -413,7 +413,7 @@ class StatusEvaluationTest {
     IntStream.range(0, 100).forEach(node -> nodesOffline.put("node-" + 3 * node, "refused"));
 
     var now = StatusEvaluation.of(threeAzs(300, 24, 70));
-    var report = StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty()));
+    var report = StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty()));
 
     assertThat(now.findings()).filteredOn(it -> it.what().contains("is offline")).hasSize(1);
     assertThat(report.lines()).hasSizeLessThan(60);
@@ -774,7 +774,7 @@ class StatusEvaluationTest {
                             SplitLimits.DEFAULT)));
     replica("index-1", "az-1", true, Duration.ZERO);
     var now = evaluated();
-    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Optional.empty())))
+    assertThat(StatusReport.of(StatusView.of(ENDPOINT, now, Links.NONE, Optional.empty())))
         .containsPattern("2 +9 +9 B +12000/s +index-1");
     assertThat(now.headline())
         .contains("partition 2 of the index has a hot key")
@@ -872,7 +872,7 @@ class StatusEvaluationTest {
         new Replicas.Single(
             new IndexMirrors.State(2 - mirrorCount, true, true, ids.subList(1, 1 + mirrorCount)),
             Optional.empty());
-    var view = StatusView.of("", evaluated(), Optional.empty());
+    var view = StatusView.of("", evaluated(), Links.NONE, Optional.empty());
     assertThat(view.classes().getFirst().tolerance().orElseThrow().remainingRedundancy())
         .isEqualTo(mayFail);
     assertThat(view.health()).isEqualTo(health);
@@ -955,7 +955,7 @@ class StatusEvaluationTest {
     fails(0, DiskState.OFFLINE, DiskFault.MISSING);
     offline(1);
     replica("index-1", "az-1", true, Duration.ZERO);
-    var json = AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Optional.empty()));
+    var json = AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty()));
     assertThat(StatusReport.of(AdminJson.read(json, StatusView.class)))
         .startsWith("CRITICAL: ")
         .contains("-> mount it again; to replace the drive: 'ninebark disk replace 00000000'")
@@ -972,7 +972,9 @@ class StatusEvaluationTest {
     var status =
         JsonMapper.builder()
             .build()
-            .readTree(AdminJson.write(StatusView.of(ENDPOINT, evaluated(), Optional.empty())));
+            .readTree(
+                AdminJson.write(
+                    StatusView.of(ENDPOINT, evaluated(), Links.NONE, Optional.empty())));
     assertThat(status.get("health").asString()).isEqualTo("warning");
     assertThat(status.get("headline").asString()).contains("is offline");
     assertThat(status.get("findings").get(0).get("level").asString()).isEqualTo("warning");
@@ -995,7 +997,7 @@ class StatusEvaluationTest {
                             new DurabilityStatus.Figures(
                                 13.29, 8.47, Optional.of("only a second site"), Optional.empty())),
                         Set.of()));
-    assertThat(StatusReport.of(StatusView.of("", evaluated(), Optional.empty())))
+    assertThat(StatusReport.of(StatusView.of("", evaluated(), Links.NONE, Optional.empty())))
         .startsWith("OK")
         .contains(
             "a failed drive takes about 26 h to rebuild",
@@ -1021,5 +1023,28 @@ class StatusEvaluationTest {
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 20);
     is(0, DiskState.FULL, 99);
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isZero();
+  }
+
+  @Test
+  void slow_parts_are_named_if_they_stay_slow_and_are_not_offline() {
+    places.replaceAll(
+        place ->
+            place.node().equals("node-4")
+                ? new DiskLocation(place.disk(), "node-0", "rack", place.az(), 1)
+                : place);
+    offline(3);
+    var replicaFaults = Map.of("node-2", "its index drive is full", "node-3", "it is silent");
+    var before =
+        new SlowParts(
+            Set.of(places.get(0).disk(), places.get(1).disk(), places.get(4).disk()),
+            replicaFaults);
+    var now = new SlowParts(disks.keySet(), replicaFaults);
+
+    assertThat(now.alsoIn(before).findings(snapshot()))
+        .extracting(Finding::what)
+        .satisfiesExactly(
+            what -> assertThat(what).contains("node-2, because its index drive is full"),
+            what -> assertThat(what).startsWith("machine node-0 or the link"),
+            what -> assertThat(what).startsWith("disk").contains("of node-1"));
   }
 }

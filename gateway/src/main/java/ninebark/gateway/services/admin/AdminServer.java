@@ -2,10 +2,7 @@ package ninebark.gateway.services.admin;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -194,26 +191,13 @@ public final class AdminServer implements HttpService {
   private void respondLive(Exchange exchange) {
     var headers = Headers.builder().add("content-type", TEXT);
     endpoints.ifPresent(all -> headers.add(PROCESS_HEADER, all.authorizer.processId()));
-    if (isOnThisMachine(exchange)) {
+    if (exchange.isFromThisMachine()) {
       headers.add(
           DATA_HEADER,
           PercentCoding.encodePath(monitoring.data.toAbsolutePath().normalize().toString()));
     }
     exchange.respond(
         new ResponseHead(200, headers.build()), "live\n".getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static boolean isOnThisMachine(Exchange exchange) {
-    return exchange.client() instanceof InetSocketAddress client
-        && (client.getAddress().isLoopbackAddress() || isOwn(client.getAddress()));
-  }
-
-  private static boolean isOwn(InetAddress address) {
-    try {
-      return NetworkInterface.getByInetAddress(address) != null;
-    } catch (SocketException unknown) {
-      return false;
-    }
   }
 
   private void respondMetrics(Exchange exchange) {

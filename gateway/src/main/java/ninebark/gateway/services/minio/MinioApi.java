@@ -3,7 +3,6 @@ package ninebark.gateway.services.minio;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -158,12 +157,12 @@ public final class MinioApi {
    * their buckets exist, so it is reported only when the start is complete.
    */
   private S3Response health(String name) {
-    var notReady =
-        report.map(StoreReport::notReadyReasons).orElse(List.of("the server is starting"));
+
     int status =
         switch (name) {
           case "live" -> report.isPresent() ? 200 : 503;
-          case "ready", "cluster", "cluster/read" -> notReady.isEmpty() ? 200 : 503;
+          case "ready", "cluster", "cluster/read" ->
+              report.filter(store -> store.notReadyReasons().isEmpty()).isPresent() ? 200 : 503;
           default -> 404;
         };
     return S3Response.of(status, Headers.EMPTY);

@@ -37,6 +37,7 @@ export default function Cluster() {
       <${Scrub} scrub=${scrub} mayWork=${mayWork} onChange=${state.reload} />
       <${Rebalancing} list=${list} mayWork=${mayWork} onChange=${state.reload} />
       ${status.index.replicas.length > 0 && html`<${Replicas} replicas=${status.index.replicas} />`}
+      ${status.links.length > 0 && html`<${Links} links=${status.links} />`}
       ${status.index.partitions.length > 0 && html`<${Partitions} partitions=${status.index.partitions} />`}
     </div>
     ${dialog?.add && html`<${Add} status=${status} onClose=${close} />`}
@@ -320,6 +321,17 @@ function Replicas({replicas}) {
       {name: 'state', of: one => html`<${State} level=${one.online ? 'ok' : 'critical'}>${one.online ? (one.leader ? 'leader' : 'online') : `no response for ${span(one.silentMillis / 1000)}`}<//>`},
       {name: 'behind', number: true, of: one => count(one.lagEntries, 'entry', 'entries')},
     ]} /><${Source} command="index list" metrics=${['index_applied_entry']} /></section>`;
+}
+
+function Links({links}) {
+  const ends = end => [...new Set(links.map(link => link[end]))].sort();
+  const delay = link => !link ? '–' : link.roundTripMicros === undefined
+    ? html`<${State} level="critical">no connection<//>` : `${(link.roundTripMicros / 1000).toFixed(1)} ms`;
+  return html`<section class=${ends('to').length > 3 ? 'panel across' : 'panel'}><h2>Delay between machines</h2>
+    <${Table} caption="Delay between machines" rows=${ends('from').map(key => ({key}))} columns=${[
+      {name: 'round trip from', of: row => row.key},
+      ...ends('to').map(to => ({name: `to ${to}`, number: true, of: row => delay(links.find(link => link.from === row.key && link.to === to))})),
+    ]} /><${Source} command="status" metrics=${['nodes_up']} /></section>`;
 }
 
 function Partitions({partitions}) {

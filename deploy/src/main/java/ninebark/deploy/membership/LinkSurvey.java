@@ -1,0 +1,104 @@
+package ninebark.deploy.membership;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import ninebark.deploy.admin.status.Links;
+import ninebark.deploy.admin.status.RecentResult;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.trust.MemberPort;
+import ninebark.storagenode.trust.ProcessRole;
+import ninebark.storagenode.wire.StorageNodes;
+
+/**
+ * Collects the {@link Links} of a cluster when an operator wants to see them. It asks the other
+ * members directly, because a broken link may keep them from the index.
+ *
+ * <p>Threads: safe.
+ */
+public final class LinkSurvey {
+  /** The request at a {@link MemberPort}. The refusal of release 0.2.0 reads as an empty report. */
+  static final String REQUEST = "links";
+
+  private static final Duration TIMEOUT = Duration.ofMillis(1500);
+
+  /** The most machines at either end of the links. Beyond that, one machine represents each AZ. */
+  private static final int MAX_MACHINES = 9;
+
+  private final MembershipFile file;
+  private final StorageNodes nodes;
+  private final RecentResult<List<Links.Link>> others =
+      new RecentResult<>(Links.MAX_AGE, this::askOthers);
+
+  public LinkSurvey(MembershipFile file, StorageNodes nodes) {
+    this.file = file;
+    this.nodes = nodes;
+  }
+
+  /** Returns the links from this machine. */
+  public Links own() {
+    var self = file.get().self().name();
+    var targets = sample(one -> one.has(ProcessRole.STORAGE)).map(Machine::name).toList();
+    return new Links(
+        nodes.contacts().stream()
+            .filter(contact -> targets.contains(contact.node()) && !contact.node().equals(self))
+            .map(
+                contact ->
+                    new Links.Link(
+                        self,
+                        contact.node(),
+                        contact.roundTrip().map(TimeUnit.MICROSECONDS::convert),
+                        contact.age().toSeconds()))
+            .toList());
+  }
+
+  /** Returns the links from this machine, and from the others that respond in time. */
+  public Links all() {
+    var reported = others.get(TIMEOUT.multipliedBy(2)).orElse(List.of());
+    return new Links(Stream.concat(own().all().stream(), reported.stream()).toList());
+  }
+
+  private Stream<Machine> sample(Predicate<Machine> isWanted) {
+    var wanted =
+        file.get().machines().members().stream()
+            .filter(isWanted)
+            .sorted(Comparator.comparing(Machine::name))
+            .toList();
+    var azs = new HashSet<String>();
+    return wanted.stream()
+        .filter(one -> wanted.size() <= MAX_MACHINES || azs.add(one.az()))
+        .limit(MAX_MACHINES);
+  }
+
+  private List<Links.Link> askOthers() {
+    var requests =
+        sample(Machine::holdsKeys)
+            .filter(one -> !one.equals(file.get().self()))
+            .<Callable<Links>>map(one -> () -> ask(one))
+            .toList();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      return threads.invokeAll(requests, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
+          .filter(reply -> reply.state() == Future.State.SUCCESS)
+          .flatMap(reply -> reply.resultNow().all().stream())
+          .toList();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return List.of();
+    }
+  }
+
+  private Links ask(Machine member) throws IOException {
+    var peer = new MemberPort.Peer.WithKey(member.key());
+    return AdminJson.read(
+        MemberPort.ask(Machine.joinAddress(member.address()), file.get().keys(), peer, REQUEST),
+        Links.class);
+  }
+}
