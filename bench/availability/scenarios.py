@@ -1,0 +1,75 @@
+"""Runs one fault under load, and saves all that clients saw."""
+import collections
+import json
+import os
+import re
+import signal
+import time
+
+from client import CALM, Load, request
+from faults import ALL_HEALTHY, FAULTS
+from machines import MACHINES, now, spawn, until
+from reports import report
+from stores import Ninebark
+
+SCENARIO = re.compile(r"([\w-]+)(\+kill)?(?::(leader|follower))?(?:@(\d+))?")
+
+
+def roles(store):
+    """Returns the machines, the leader first, and then the last victim."""
+    if isinstance(store, Ninebark):
+        until(store.leader, 30, "a leader")
+    leader = store.leader() or 1
+    return sorted(MACHINES, key=lambda m: (m != leader, m != store.last_victim))
+
+
+def revive(store):
+    ended = {m: process.returncode for m, process in store.processes.items() if process.poll() is not None}
+    for m in ended:
+        store.start(m)
+    return ended
+
+
+def scenario(store, name):
+    options = store.options
+    fault, dies, role, seconds = SCENARIO.fullmatch(name).groups()
+    if roles(store)[role == "follower"] != store.last_victim:
+        until(store.is_whole, options.settle)
+    seconds, was_whole, load = int(seconds or options.seconds), store.is_whole(), Load(store)
+    was_calm = load.calm(now() - CALM / 2, 20) is not None
+    order = roles(store)
+    victim, other = order[role == "follower"], order[2]
+    run = {"name": name, "split": options.split, "setting": options.setting, "clock": time.strftime("%T"),
+           "victim": victim, "other": other, "asked": next(m for m in order if m not in (victim, other)),
+           "healthy": [m for m in MACHINES if m != victim or fault in ALL_HEALTHY],
+           "leader": store.leader(), "background": store.leader("background"), "was_calm": was_calm, "was_whole": was_whole}
+    excluded_before = store.exclusions()
+    store.last_victim, began = victim, now()
+    with FAULTS[fault][1](store, victim, other):
+        time.sleep(max(0, seconds - 14))
+        asking = spawn(lambda: seconds >= 20 and run.update(status=store.status(run["asked"]), status_at=now() - began))
+        time.sleep(max(0, min(seconds, 14) - 3))
+        spawn(lambda: run.update(later_leader=store.leader()))
+        time.sleep(min(seconds, 3))
+        run.update(load_average=os.getloadavg()[0], seconds=now() - began)
+        if dies:
+            store.stop(victim, signal.SIGKILL)
+    if dies:
+        time.sleep(8)
+        stored = [r for r in load.requests if r["kind"] == "put1m" and r.get("status") == "200" and r["at"] - began < run["seconds"]]
+        unread = [r for r in stored if all(request(m, "get1m", r["key"], 5)[0] != "200" for m in order if m != victim)]
+        run.update(stored=len(stored), unread=[(r["machine"], round(r["at"] + r["took"] - began), request(other, "get1m", r["key"], 5)[0]) for r in unread])
+    healed = now()
+    run["ended"] = revive(store)
+    waiting = spawn(lambda: run.update(whole=until(store.is_whole, CALM if options.hurry else options.settle)))
+    run.update(normal=load.calm(healed, options.settle))
+    load.end()
+    waiting.join()
+    asking.join()
+    if fault == "overload" and None not in (excluded_before, excluded := store.exclusions()):
+        run["excluded"] = excluded - excluded_before
+    written = sorted((r for r in load.requests if r["kind"].startswith("put") and r["status"] == "200"), key=lambda r: -r["took"])[:20]
+    run["read_back"] = collections.Counter(request(r["machine"] % 3 + 1, "get" + r["kind"][3:], r["key"], 3)[0] for r in written)
+    run.update(lag=load.lag, **{part: [{**r, "at": r["at"] - began} for r in getattr(load, part)] for part in ("requests", "checks")})
+    (store.results / f"{time.strftime('%H%M%S')}-{name.replace(':', '-')}.json").write_text(json.dumps(run))
+    report(run)
