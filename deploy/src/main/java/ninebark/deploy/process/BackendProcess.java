@@ -163,6 +163,7 @@ public final class BackendProcess implements ServerProcess {
 
   @Override
   public void close() {
+    backend.ifPresent(MemberBackend::resign);
     inputs.resources().close();
   }
 }

@@ -51,6 +51,8 @@ final class MemberBackend implements Backend {
   /** The time for the running requests of other machines at a stop. They retry longer tasks. */
   private static final Duration PEER_DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
+
   private final Store.Inputs inputs;
   private final Optional<SelfRepairingIndex> replica;
   private final Index index;
@@ -165,6 +167,11 @@ final class MemberBackend implements Backend {
    */
   Optional<IndexVoter> voter() {
     return replica.map(_ -> inputs.resources().add(new IndexVoter(member)));
+  }
+
+  /** Lets other machines lead the index, because this machine stops. */
+  void resign() {
+    replica.ifPresent(own -> own.resign(HANDOVER_TIMEOUT));
   }
 
   synchronized void follow(ClusterMap map) {

@@ -56,7 +56,8 @@ public final class OpenResources implements AutoCloseable {
     Thread.ofPlatform().daemon().name("closer").start(() -> close(part));
   }
 
-  private static void close(AutoCloseable part) {
+  /** Closes a part, and logs a failure. */
+  static void close(AutoCloseable part) {
     try {
       part.close();
     } catch (Exception failure) {

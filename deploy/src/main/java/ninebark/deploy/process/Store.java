@@ -241,6 +241,8 @@ public final class Store implements ServerProcess {
     var notice =
         Deadline.after(Collections.min(List.of(admin.readiness.beginStopping(), drainTimeout)));
     s3.gateway.endKeepAlive();
+    admin.workers.releaseLease();
+    data.cluster().orElseThrow().resign();
     try {
       Thread.sleep(notice.left());
     } catch (InterruptedException _) {

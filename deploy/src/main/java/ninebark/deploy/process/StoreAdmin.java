@@ -81,6 +81,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
+import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
 
 /**
@@ -376,7 +377,9 @@ final class StoreAdmin {
   }
 
   private SlowParts slowParts() {
-    return new SlowParts(workers.stripes.slowDisks(), Map.of());
+    return new SlowParts(
+        workers.stripes.slowDisks(),
+        data.backend.replica().map(SelfRepairingIndex::impairedServers).orElse(Map.of()));
   }
 
   KeyStatus keyStatus() {

@@ -62,6 +62,7 @@ final class StoreWorkers {
   private final Optional<IndexSnapshots> snapshots;
   private final PackCompactor compactor;
   private final LedgerBuilder ledger;
+  private final Optional<BackgroundLeader> lease;
 
   /** Present if the server still has data in the folder on which it began. */
   private final Optional<DiskRetirement> retirement;
@@ -94,7 +95,8 @@ final class StoreWorkers {
     random = inputs.random();
     this.core = core;
     host = core.host();
-    isBackgroundLeader = host.isInCluster() ? backgroundLeader() : () -> true;
+    lease = host.isInCluster() ? Optional.of(backgroundLeader()) : Optional.empty();
+    isBackgroundLeader = () -> lease.isEmpty() || lease.get().isHeld();
     scrubber = resources.add(scrubber(), host.indexFolder());
     diskFailover = resources.add(diskFailover());
     // Before the first status is requested.
@@ -230,17 +232,20 @@ final class StoreWorkers {
                     StorageClasses.STANDARD)));
   }
 
-  private BooleanSupplier backgroundLeader() {
-    var backgroundLeader =
-        resources.add(
-            BackgroundLeader.start(
-                core.index(),
-                BackgroundLeader.LEASE,
-                core.time()::isOwnClockRight,
-                () -> host.replica().flatMap(SelfRepairingIndex::staysAway).isPresent(),
-                core.creationTimes()::setGcWatermark,
-                meters));
-    return backgroundLeader::isHeld;
+  /** Leaves the background work to the other gateways from now on. */
+  void releaseLease() {
+    lease.ifPresent(OpenResources::close);
+  }
+
+  private BackgroundLeader backgroundLeader() {
+    return resources.add(
+        BackgroundLeader.start(
+            core.index(),
+            BackgroundLeader.LEASE,
+            core.time()::isOwnClockRight,
+            () -> host.replica().flatMap(SelfRepairingIndex::staysAway).isPresent(),
+            core.creationTimes()::setGcWatermark,
+            meters));
   }
 
   private Scrubber scrubber() throws IOException {

@@ -38,7 +38,12 @@ public record SlowParts(Set<DiskId> disks, Map<String, String> replicas) {
             .collect(Collectors.groupingBy(DiskLocation::node, TreeMap::new, Collectors.toList()));
     byNode.forEach(
         (node, all) -> {
-          var slow = all.stream().filter(place -> disks.contains(place.disk())).toList();
+          // A disk that takes no writes has a finding of its own.
+          var slow =
+              all.stream()
+                  .filter(
+                      place -> disks.contains(place.disk()) && snapshot.isWritable(place.disk()))
+                  .toList();
           if (slow.size() > 1 && slow.size() > all.size() / 2 && !snapshot.hasLocalDisks()) {
             found.add(FindingText.MACHINE_SLOW.with(node));
           } else {
