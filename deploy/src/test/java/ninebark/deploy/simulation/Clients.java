@@ -72,7 +72,7 @@ final class Clients {
           "SlowDown",
           "InsufficientStorage");
 
-  private static final Signer SIGNER =
+  static final Signer SIGNER =
       new Signer(SimulatedGateway.ACCESS_KEY, SimulatedGateway.SECRET_KEY, "us-east-1");
 
   /** A kind of request that changes or reads a key. */

@@ -235,6 +235,7 @@ final class Faults {
     world.network.heal();
     for (var site : world.sites) {
       for (var node : site.nodes) {
+        node.device().setDelay(Duration.ZERO);
         node.device().setSlow(false);
         node.disk().setFull(false);
       }

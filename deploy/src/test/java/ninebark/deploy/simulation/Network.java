@@ -112,12 +112,14 @@ final class Network {
   private record Link(String from, String to) {}
 
   private static final int LATENCY_MICROS = 300;
+  private static final Duration SLOW_LINK_LATENCY = Duration.ofMillis(600);
 
   private final Scheduler scheduler;
   private final List<Host> hosts = new ArrayList<>();
   private final Set<Link> interrupted = new HashSet<>();
   private int lastPort = 1 << 15;
   private int slowPercent;
+  private final Set<Host> slowHosts = new HashSet<>();
 
   Network(Scheduler scheduler) {
     this.scheduler = scheduler;
@@ -175,6 +177,7 @@ final class Network {
 
   void heal() {
     interrupted.clear();
+    slowHosts.clear();
     slowPercent = 0;
   }
 
@@ -185,6 +188,16 @@ final class Network {
 
   boolean connects(Host from, Host to) {
     return !interrupted.contains(new Link(from.name, to.name));
+  }
+
+  /** Delays all requests between a host and the other members, and their responses. */
+  void slowDown(Host host) {
+    slowHosts.add(host);
+  }
+
+  private Duration latency(Host from, Host to) {
+    boolean isSlow = from != to && (slowHosts.contains(from) || slowHosts.contains(to));
+    return isSlow ? latency().plus(SLOW_LINK_LATENCY) : latency();
   }
 
   Duration latency() {
@@ -215,7 +228,7 @@ final class Network {
             });
     if (connects(from, to)) {
       scheduler.after(
-          latency(),
+          latency(from, to),
           () -> {
             if (to.isUp()) {
               to.served.add(response);
@@ -250,7 +263,7 @@ final class Network {
   <T> CompletableFuture<T> start(Host from, Host to, Duration timeout, Callable<T> request) {
     var reply = new CompletableFuture<T>();
     if (connects(from, to)) {
-      scheduler.after(latency(), () -> serve(from, to, request, reply));
+      scheduler.after(latency(from, to), () -> serve(from, to, request, reply));
     }
     var limit =
         scheduler.after(
@@ -304,7 +317,7 @@ final class Network {
 
   private void respond(Host from, Host to, Runnable response) {
     if (connects(from, to)) {
-      scheduler.after(latency(), response);
+      scheduler.after(latency(from, to), response);
     }
   }
 }

@@ -75,11 +75,19 @@ final class NetworkDisks implements Disks {
 
   /** The time that a drive takes. */
   static final class Device implements TimedFiles.Device {
+    private static final Duration DELAY_STEP = Duration.ofMillis(250);
+
     private final Random random;
     private boolean isSlow;
+    private Duration delay = Duration.ZERO;
 
     Device(Random random) {
       this.random = random;
+    }
+
+    /** Sets a further time for each access, also for those that are waiting. */
+    void setDelay(Duration time) {
+      delay = time;
     }
 
     void setSlow(boolean slow) {
@@ -89,6 +97,11 @@ final class NetworkDisks implements Disks {
     @Override
     public void access() {
       try {
+        for (var waited = Duration.ZERO;
+            waited.compareTo(delay) < 0;
+            waited = waited.plus(DELAY_STEP)) {
+          Thread.sleep(DELAY_STEP);
+        }
         long micros = 5 + random.nextInt(300);
         Thread.sleep(isSlow ? Duration.ofMillis(micros) : Duration.ofNanos(1000 * micros));
       } catch (InterruptedException _) {

@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.LongStream;
 import ninebark.erasure.Codecs;
@@ -57,9 +58,10 @@ final class Simulation {
   private Simulation() {}
 
   /**
-   * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code clocks SEED}, {@code
-   * repeat SEED}, {@code find FAULT}, {@code run SECONDS}, {@code count CLUSTERS}, {@code poll} or
-   * {@code monitors}. Exits with 1 if a guarantee was broken, or if a planted fault was not found.
+   * Usage: {@code replay SEED}, {@code short SEED}, {@code az SEED}, {@code sick SEED}, {@code
+   * clocks SEED}, {@code repeat SEED}, {@code find FAULT}, {@code run SECONDS}, {@code count
+   * CLUSTERS}, {@code poll} or {@code monitors}. Exits with 1 if a guarantee was broken, or if a
+   * planted fault was not found.
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     // Before randomness is simulated: two processes would choose the same temporary file.
@@ -87,6 +89,7 @@ final class Simulation {
           case "find" -> isFound(ReplicatedLog.Fault.valueOf(arguments[1]));
           case "short" -> isGood(Long.parseLong(arguments[1]), SHORT_BUSY_TIME);
           case "az" -> survivesDestroyedAz(Long.parseLong(arguments[1]));
+          case "sick" -> progressesBesideSickMachine(Long.parseLong(arguments[1]));
           case "clocks" -> survivesWrongClocks(Long.parseLong(arguments[1]));
           case "run" -> runFor(Duration.ofSeconds(Long.parseLong(arguments[1])));
           case "count" -> run(1, count -> count < Integer.parseInt(arguments[1]));
@@ -219,11 +222,20 @@ final class Simulation {
 
   /** Other faults stay out, because an AZ may be all that the simulated codes can lose. */
   private static boolean survivesDestroyedAz(long seed) throws IOException {
+    return passesAlone(
+        seed,
+        world -> {
+          world.destroyAz();
+          world.finish(false);
+        });
+  }
+
+  /** Runs a scenario in a cluster without random faults. */
+  private static boolean passesAlone(long seed, Consumer<World> scenario) throws IOException {
     var world = new World(seed, ReplicatedLog.Fault.NONE, EnumSet.allOf(Faults.Kind.class));
     try {
       world.run(CLIENT_COUNT, CLIENT_PAUSE, Duration.ofSeconds(10));
-      world.destroyAz();
-      world.finish(false);
+      scenario.accept(world);
       System.out.printf("seed %d: %s%n", seed, world);
       return true;
     } catch (RuntimeException found) {
@@ -232,6 +244,10 @@ final class Simulation {
     } finally {
       world.close();
     }
+  }
+
+  private static boolean progressesBesideSickMachine(long seed) throws IOException {
+    return passesAlone(seed, world -> new SickMachine(world).check());
   }
 
   /** The cluster exists until old data must be gone, so the rules must work again afterwards. */

@@ -83,6 +83,14 @@ class SimulationTest {
 
   @Test
   @Tag("soak")
+  void clients_of_the_other_machines_make_progress_beside_a_sick_machine()
+      throws IOException, InterruptedException {
+    assertThat(simulate("sick", System.getProperty("ninebark.seed", EQUAL_MACHINES_SEED)))
+        .contains("EQUAL_MACHINES");
+  }
+
+  @Test
+  @Tag("soak")
   void members_with_separate_roles_keep_their_guarantees()
       throws IOException, InterruptedException {
     assertThat(simulate("short", SEPARATE_ROLES_SEED)).contains("SEPARATE_ROLES", "RS(5,4)");

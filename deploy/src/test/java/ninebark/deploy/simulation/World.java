@@ -93,7 +93,7 @@ final class World {
   final List<Site> sites = new ArrayList<>();
 
   private final Site first;
-  private final Network.Host clientHost;
+  final Network.Host clientHost;
   private final Network.Host receiverHost;
   private final EventReceiver receiver;
 
@@ -296,7 +296,7 @@ final class World {
   }
 
   /** Restarts the gateways, because their caches could hide that shards are lost. */
-  private void emptyCaches() {
+  void emptyCaches() {
     for (var gateway : first.gateways) {
       first.stop(gateway.host, false);
       first.start(gateway.host);
@@ -380,7 +380,7 @@ final class World {
   }
 
   /** Runs an action on the clients' host; returns when it has ended. */
-  private void await(String name, Duration limit, Network.Action action) {
+  void await(String name, Duration limit, Network.Action action) {
     var isDone = new AtomicBoolean();
     clientHost.run(
         name,
