@@ -33,7 +33,8 @@ class CostGrowthTest {
       List.of(1, Measurement.STEP, Measurement.STEP * Measurement.STEP);
 
   /** The workers that a single server creates but never starts. */
-  private static final Set<String> ONLY_IN_CLUSTERS = Set.of("resync of the index replica");
+  private static final Set<String> ONLY_IN_CLUSTERS =
+      Set.of("resync of the index replica", "index health monitor");
 
   /**
    * The workers whose passes need something that the measured store lacks, so that only their idle
