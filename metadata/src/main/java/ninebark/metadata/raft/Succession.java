@@ -34,6 +34,9 @@ final class Succession {
 
   private int impairedRounds;
 
+  /** The last leader that this replica has known. */
+  private Optional<RaftPeerId> leader = Optional.empty();
+
   Succession(RaftServer.Division replica, HostedGroups groups) {
     this.replica = replica;
     this.groups = groups;
@@ -45,7 +48,8 @@ final class Succession {
 
   void check(GroupHealth health) {
     long term = replica.getInfo().getCurrentTerm();
-    var leader = Optional.ofNullable(replica.getInfo().getLeaderId());
+    var present = Optional.ofNullable(replica.getInfo().getLeaderId());
+    leader = present.or(() -> leader);
     var fault = leader.flatMap(id -> health.impairment(id.toString()));
     if (fault.isEmpty()) {
       impairedRounds = 0;
@@ -57,7 +61,11 @@ final class Succession {
     // The partitions of one leader go to different successors.
     Collections.rotate(others, replica.getMemberId().getGroupId().getUuid().hashCode());
     int rank = health.successors(others).indexOf(replica.getId().toString());
-    boolean isItsTurn = impairedRounds > rank * ROUNDS_PER_RANK;
+    // A successor that lacks entries cannot win, and each of its attempts resets our timer.
+    boolean isItsTurn =
+        present.isPresent()
+            ? impairedRounds > rank * ROUNDS_PER_RANK
+            : groups.hasOutdatedCandidate(replica.getMemberId().getGroupId(), term);
     if (rank >= 0 && isItsTurn && !pause.isRunning(System.nanoTime())) {
       var replaced = leader.get();
       pause.restart(System.nanoTime());

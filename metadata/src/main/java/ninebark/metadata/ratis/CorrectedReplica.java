@@ -17,6 +17,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.function.CheckedSupplier;
 
@@ -51,6 +52,9 @@ public final class CorrectedReplica {
 
   /** Held from a request that changes the log until that change is synced. It is taken first. */
   private final Semaphore writing = new Semaphore(1, true);
+
+  /** The last term in which a candidate lacked entries of this replica. */
+  private volatile long outdatedCandidateTerm = -1;
 
   /** Ratis must have created the replica, but not have started its timer yet. */
   CorrectedReplica(
@@ -96,7 +100,14 @@ public final class CorrectedReplica {
         () -> {
           // Until then, Ratis takes the previous snapshot for the end of its log.
           IncomingSnapshots.requireInstalled(replica);
-          return votes.request(request);
+          var reply = votes.request(request);
+          if (!request.getPreVote()
+              && TermIndex.valueOf(request.getCandidateLastEntry())
+                      .compareTo(TermIndex.valueOf(reply.getLastEntry()))
+                  < 0) {
+            outdatedCandidateTerm = request.getCandidateTerm();
+          }
+          return reply;
         });
   }
 
@@ -165,6 +176,10 @@ public final class CorrectedReplica {
           }
           return replica.getRaftServer().startLeaderElection(request);
         });
+  }
+
+  boolean hasOutdatedCandidate(long term) {
+    return term == outdatedCandidateTerm;
   }
 
   private void requireRoom() throws IOException {

@@ -86,4 +86,10 @@ public final class HostedGroups implements StateMachine.Registry {
     var follower = serving.get(id);
     return follower != null && follower.standAgainst(term);
   }
+
+  /** Returns true if a candidate of this term lacks entries of the replica in this process. */
+  public boolean hasOutdatedCandidate(RaftGroupId id, long term) {
+    var voter = serving.get(id);
+    return voter != null && voter.hasOutdatedCandidate(term);
+  }
 }
