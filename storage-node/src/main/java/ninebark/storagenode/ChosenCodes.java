@@ -2,20 +2,42 @@ package ninebark.storagenode;
 
 import java.util.Map;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.record.Since;
 
 /**
- * The erasure codes that were chosen for the storage classes of a cluster. They are part of the
- * cluster map, so that the choice can stay as it is while the cluster has lost an AZ.
+ * The erasure codes that were chosen for the storage classes of a store. They are part of the
+ * cluster map, because the best choice depends on the codes in which the data is stored already.
  *
  * @param byClass the codes of each storage class whose configuration names no scheme
  * @param keepsSpare true if stripes should survive the loss of an AZ and one more disk. No move may
  *     then take that spare shard from a placement group that has it
+ * @param isOfSingleServer true if the store is not a cluster
  */
-public record ChosenCodes(Map<String, Schemes> byClass, boolean keepsSpare) {
+public record ChosenCodes(
+    Map<String, Schemes> byClass,
+    boolean keepsSpare,
+    @Since(ChosenCodes.RESHAPING_LEVEL) boolean isOfSingleServer) {
+  /**
+   * The feature level from which a single server records its codes, and from which codes follow the
+   * sizes of drives and can become narrower.
+   */
+  public static final int RESHAPING_LEVEL = 3;
+
   /** The schemes for uploads and for data older than a day. */
   public record Schemes(Scheme upload, Scheme longTerm) {}
 
   public ChosenCodes {
     byClass = Map.copyOf(byClass);
+  }
+
+  /** Creates the codes of a cluster. */
+  public ChosenCodes(Map<String, Schemes> byClass, boolean keepsSpare) {
+    this(byClass, keepsSpare, false);
+  }
+
+  /** Returns true if the scheme was chosen for some class. */
+  public boolean contains(Scheme scheme) {
+    return byClass.values().stream()
+        .anyMatch(one -> one.upload.equals(scheme) || one.longTerm.equals(scheme));
   }
 }

@@ -22,8 +22,7 @@ import ninebark.storagenode.record.Since;
  * @param failed disks whose data is given up; other disks take their positions
  * @param addresses addresses, by name, of nodes that joined after the start; gateways know the
  *     other nodes from their configuration
- * @param codes empty for a single server, and for a cluster until a gateway starts at feature level
- *     2
+ * @param codes empty for a cluster below feature level 2, and for a single server below level 3
  */
 public record ClusterMap(
     UUID cluster,
@@ -51,7 +50,7 @@ public record ClusterMap(
 
   /** Returns the tree of what fails together. A map without codes is that of a single server. */
   public FailureDomains domains() {
-    return ((IndexedGroups) groups).domains(codes.isPresent());
+    return ((IndexedGroups) groups).domains(codes);
   }
 
   /** Returns the tree without the retiring disks. */
@@ -81,6 +80,11 @@ public record ClusterMap(
   /** Returns the groups that stripes of a kind are written to. */
   public List<PlacementGroup> groups(StripeKind kind) {
     return ((IndexedGroups) groups).find(kind);
+  }
+
+  /** Returns the disks that are not draining. */
+  public List<DiskLocation> remainingDisks() {
+    return disks.stream().filter(disk -> !draining.contains(disk.disk())).toList();
   }
 
   /** Returns the disks whose data is re-encoded onto others: see {@link DiskLocation#RETIRING}. */

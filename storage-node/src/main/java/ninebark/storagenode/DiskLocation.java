@@ -56,6 +56,10 @@ public record DiskLocation(
     return new DiskLocation(disk, newNode, newNode, newAz, weight, deviceClass, incarnation, drive);
   }
 
+  public DiskLocation withWeight(long newWeight) {
+    return new DiskLocation(disk, node, rack, az, newWeight, deviceClass, incarnation, drive);
+  }
+
   public DiskLocation withDrive(Drive newDrive) {
     return new DiskLocation(disk, node, rack, az, weight, deviceClass, incarnation, newDrive);
   }

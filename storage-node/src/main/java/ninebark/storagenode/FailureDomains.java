@@ -84,11 +84,14 @@ public final class FailureDomains {
 
   private final List<DiskLocation> folders;
   private final boolean isSingleServer;
+  private final boolean ignoresNominalAzs;
   private final Map<String, Machine> machines = new LinkedHashMap<>();
   private final Map<DiskId, PhysicalDrive> byFolder = new HashMap<>();
   private final List<PhysicalDrive> drives;
 
-  private FailureDomains(List<DiskLocation> folders, boolean isSingleServer) {
+  private FailureDomains(
+      List<DiskLocation> folders, boolean isSingleServer, boolean ignoresNominalAzs) {
+    this.ignoresNominalAzs = ignoresNominalAzs;
     this.folders = List.copyOf(folders);
     this.isSingleServer = isSingleServer;
     grouped(folders, folder -> isSingleServer ? "" : folder.node())
@@ -99,17 +102,47 @@ public final class FailureDomains {
 
   /** Returns the tree in which each node is a machine. */
   public static FailureDomains ofCluster(List<DiskLocation> folders) {
-    return new FailureDomains(folders, false);
+    return new FailureDomains(folders, false, false);
   }
 
   /** Returns the tree of folders that are all in one machine. */
   public static FailureDomains ofServer(List<DiskLocation> folders) {
-    return new FailureDomains(folders, true);
+    return new FailureDomains(folders, true, false);
+  }
+
+  /** Returns the tree of a cluster map. */
+  static FailureDomains of(List<DiskLocation> folders, Optional<ChosenCodes> codes) {
+    if (codes.isEmpty()) {
+      return ofServer(folders);
+    }
+    return codes.get().isOfSingleServer()
+        ? new FailureDomains(
+            folders,
+            true,
+            ofServer(folders).only(folder -> !folder.isRetiring()).hasSeparateDrives())
+        : ofCluster(folders);
+  }
+
+  /**
+   * Returns a folder with the node and AZ over which its shards are spread. A single server whose
+   * drives are known to be separate treats each as an AZ, because its nominal AZs would leave space
+   * unused whenever their sizes differ.
+   */
+  public DiskLocation forPlacement(DiskLocation folder) {
+    return ignoresNominalAzs && !folder.isRetiring()
+        ? folder.onNode(driveName(folder), driveName(folder))
+        : folder;
+  }
+
+  /** Returns true if each folder is known to have a drive of its own. */
+  public boolean hasSeparateDrives() {
+    return !hasSharedDrives()
+        && drives.stream().noneMatch(drive -> drive.hardware.names().isEmpty());
   }
 
   /** Returns the tree that the same store has with these folders instead of its own. */
   public FailureDomains with(List<DiskLocation> others) {
-    return new FailureDomains(others, isSingleServer);
+    return new FailureDomains(others, isSingleServer, ignoresNominalAzs);
   }
 
   public FailureDomains only(Predicate<DiskLocation> isKept) {
@@ -221,11 +254,12 @@ public final class FailureDomains {
   public boolean equals(Object other) {
     return other instanceof FailureDomains tree
         && isSingleServer == tree.isSingleServer
+        && ignoresNominalAzs == tree.ignoresNominalAzs
         && folders.equals(tree.folders);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(folders, isSingleServer);
+    return Objects.hash(folders, isSingleServer, ignoresNominalAzs);
   }
 }

@@ -63,10 +63,9 @@ final class IndexedGroups extends AbstractList<PlacementGroup> implements Random
     return Optional.ofNullable(locations.get(disk));
   }
 
-  FailureDomains domains(boolean isCluster) {
+  FailureDomains domains(Optional<ChosenCodes> codes) {
     if (domains.isEmpty()) {
-      domains =
-          Optional.of(isCluster ? FailureDomains.ofCluster(disks) : FailureDomains.ofServer(disks));
+      domains = Optional.of(FailureDomains.of(disks, codes));
     }
     return domains.orElseThrow();
   }

@@ -27,9 +27,9 @@ import ninebark.storagenode.StripeKind;
  *
  * <p>No map may survive less than the data really survives now. So a move must leave its group as
  * tolerant of failed AZs as it was, and its scheme as tolerant of failed nodes, wherever the shards
- * of the moving position are. The position of a failed disk may go to any disk, even to an AZ that
- * then holds too many shards: its shards are lost, and a shard anywhere is better than none.
- * Handoff disks do not count for the same reason.
+ * of the moving position are, unless the store shrinks ({@link MoveRule}). The position of a failed
+ * disk may go to any disk, even to an AZ that then holds too many shards: its shards are lost, and
+ * a shard anywhere is better than none. Handoff disks do not count for the same reason.
  */
 public final class ClusterMapChange {
   private ClusterMapChange() {}
@@ -206,7 +206,7 @@ public final class ClusterMapChange {
   }
 
   private static Optional<String> checkMoves(ClusterMap before, ClusterMap after) {
-    Map<Scheme, GroupSpread> leastSpread = new HashMap<>();
+    var rule = new MoveRule(before);
     for (var newGroup : after.groups()) {
       if (newGroup.moving().isEmpty() || isUnchanged(before, newGroup)) {
         continue;
@@ -215,9 +215,7 @@ public final class ClusterMapChange {
       var was = GroupSpread.of(after, withFailedDisksReplaced(oldGroup, newGroup, after.failed()));
       var now = GroupSpread.of(after, newGroup);
       if (!now.isAsGoodAs(was)
-          && !now.mayFollow(
-              was,
-              leastSpread.computeIfAbsent(newGroup.scheme(), one -> leastSpread(before, one)))) {
+          && !rule.allows(newGroup.scheme(), newGroup.moving().orElseThrow().from(), was, now)) {
         return Optional.of(
             "%s would tolerate fewer failures: after its move, %s %s"
                 .formatted(
@@ -229,15 +227,9 @@ public final class ClusterMapChange {
     return Optional.empty();
   }
 
-  /** Returns the worst value of each measure among the groups of a scheme. */
-  static GroupSpread leastSpread(ClusterMap map, Scheme scheme) {
-    return map.groups(StripeKind.of(scheme)).stream()
-        .map(group -> GroupSpread.of(map, group))
-        .reduce(GroupSpread::worst)
-        .orElse(new GroupSpread(0, 0, 0, 0, 0, 0));
-  }
-
-  /** New groups must tolerate what the other groups of their scheme do. */
+  /**
+   * New groups must tolerate what the other groups of their scheme do, unless the store shrinks.
+   */
   private static Optional<String> checkNewGroups(ClusterMap before, ClusterMap after) {
     Map<Scheme, List<PlacementGroup>> added = new HashMap<>();
     for (var group : after.groups()) {
@@ -247,10 +239,13 @@ public final class ClusterMapChange {
     }
     for (var entry : added.entrySet()) {
       var peers = before.groups(StripeKind.of(entry.getKey()));
+      boolean shrinks =
+          !before.draining().containsAll(after.draining())
+              && after.codes().filter(codes -> codes.contains(entry.getKey())).isPresent();
       var shortfall =
-          peers.isEmpty()
+          peers.isEmpty() || shrinks
               ? Optional.<String>empty()
-              : tolerance(entry.getValue(), after).shortfall(requiredTolerance(peers, before));
+              : tolerance(entry.getValue(), after).shortfall(requiredTolerance(peers, after));
       if (shortfall.isPresent()) {
         return Optional.of(entry.getKey() + " would tolerate fewer failures: " + shortfall.get());
       }

@@ -49,7 +49,9 @@ public record FaultTolerance(
       throw new IllegalArgumentException("placement groups: found none, expected at least one");
     }
     Map<DiskId, DiskLocation> locations = new HashMap<>();
-    topology.folders().forEach(location -> locations.put(location.disk(), location));
+    topology
+        .folders()
+        .forEach(location -> locations.put(location.disk(), topology.forPlacement(location)));
     var disks = new ArrayList<DomainTolerance>();
     var nodes = new ArrayList<DomainTolerance>();
     var azs = new ArrayList<DomainTolerance>();

@@ -116,6 +116,7 @@ final class GroupBuilder {
     this.scheme = scheme;
     random = new Random(seed);
     var sorted = new ArrayList<>(topology.folders());
+    sorted.replaceAll(topology::forPlacement);
     sorted.sort(Comparator.comparing(location -> location.disk().value()));
     Map<List<String>, Domain> domains = new HashMap<>();
     for (var place : sorted) {

@@ -3,6 +3,8 @@ package ninebark.storagenode.placement;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -55,6 +57,14 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
     return of(map, places(map, disks), group.scheme().m());
   }
 
+  /** Returns the spread that a new group would get on some disks; empty if they are too few. */
+  static Optional<GroupSpread> ofNewGroup(ClusterMap map, List<DiskLocation> disks, Scheme scheme) {
+    return Placement.place(map.domains().with(disks), scheme, 1, 0, 0, Placement.Demand.NOTHING)
+            instanceof Placement.Result.Placed(var placed, _)
+        ? Optional.of(of(map, placed.getFirst()))
+        : Optional.empty();
+  }
+
   static List<DiskLocation> places(ClusterMap map, List<DiskId> disks) {
     var places = new ArrayList<DiskLocation>(disks.size());
     for (var disk : disks) {
@@ -63,8 +73,10 @@ record GroupSpread(int azs, int azExcess, int spareExcess, int nodes, int drives
     return places;
   }
 
-  private static GroupSpread of(ClusterMap map, List<DiskLocation> places, int parityShards) {
+  private static GroupSpread of(ClusterMap map, List<DiskLocation> folders, int parityShards) {
     var tree = map.domains();
+    var places = new ArrayList<>(folders);
+    places.replaceAll(tree::forPlacement);
     int drives = parityShards;
     int sharedPairs = 0;
     if (tree.hasSharedDrives()) {

@@ -42,7 +42,7 @@ final class MovePlanner {
   private final List<DiskLocation> targets;
   private final Map<GroupId, PlacementGroup> groups = new LinkedHashMap<>();
   private final Map<Scheme, DiskLoads> loads = new HashMap<>();
-  private final Map<Scheme, GroupSpread> leastSpread = new HashMap<>();
+  private final MoveRule rule;
 
   /** Empty while moves are planned as if every disk had room. */
   private Optional<DiskRoom> room = Optional.empty();
@@ -57,6 +57,7 @@ final class MovePlanner {
   MovePlanner(ClusterMap map, Predicate<DiskId> usable, int limit) {
     this.map = map;
     left = limit;
+    rule = new MoveRule(map);
     targets =
         map.disks().stream()
             .filter(disk -> Relocation.isAssignable(map, disk.disk()) && usable.test(disk.disk()))
@@ -130,11 +131,7 @@ final class MovePlanner {
   /** Returns the spread that a new group like the given one would get. */
   private Optional<GroupSpread> possibleSpread(PlacementGroup like) {
     var disks = Relocation.suitableDisks(map, map.disks(), like);
-    return Placement.place(
-                map.domains().with(disks), like.scheme(), 1, 0, 0, Placement.Demand.NOTHING)
-            instanceof Placement.Result.Placed(var placed, _)
-        ? Optional.of(GroupSpread.of(map, placed.getFirst()))
-        : Optional.empty();
+    return GroupSpread.ofNewGroup(map, disks, like.scheme());
   }
 
   private Optional<Target> betterSpread(PlacementGroup group, GroupSpread now) {
@@ -222,10 +219,7 @@ final class MovePlanner {
   }
 
   private boolean mayFollow(Target target, GroupSpread now) {
-    return target.spread.mayFollow(
-        now,
-        leastSpread.computeIfAbsent(
-            target.group.scheme(), scheme -> ClusterMapChange.leastSpread(map, scheme)));
+    return rule.allows(target.group.scheme(), source(target).disk(), now, target.spread);
   }
 
   /** Returns the disks worth examining. A group stays on the device class of its disks. */

@@ -48,21 +48,22 @@ public final class Relocation {
     var all = new ArrayList<>(map.disks());
     all.addAll(added);
 
-    return checked(map, map.next(all, withNewGroups(map, all), map.draining(), true, map.failed()));
+    return checked(
+        map, map.next(all, withNewGroups(map.withDisks(all)), map.draining(), true, map.failed()));
   }
 
   /**
    * Returns the groups, supplemented to the default number for each scheme and device class. With
    * fewer groups the disks could perhaps not be filled evenly.
    */
-  private static List<PlacementGroup> withNewGroups(ClusterMap map, List<DiskLocation> disks) {
+  private static List<PlacementGroup> withNewGroups(ClusterMap map) {
     var groups = new ArrayList<>(map.groups());
     int next = map.nextGroupNumber();
     for (var peers : similarGroups(map)) {
-      var suitable = suitableDisks(map, disks, peers.getFirst());
+      var suitable = suitableDisks(map, map.disks(), peers.getFirst());
       int wanted =
           Placement.defaultGroupCount(suitable.size(), peers.getFirst().scheme()) - peers.size();
-      if (wanted > 0) {
+      if (wanted > 0 && suitable.size() >= peers.getFirst().scheme().n()) {
         long seed = map.cluster().getLeastSignificantBits() + next;
         var required = ClusterMapChange.requiredTolerance(peers, map);
         if (Placement.placeMore(map.domains().with(suitable), peers, wanted, next, seed, required)
@@ -118,15 +119,7 @@ public final class Relocation {
    * Returns the first group that cannot do without a draining disk. Simulates all moves to find it.
    */
   private static Optional<String> undrainable(ClusterMap drainingMap) {
-    var map = withoutMoves(drainingMap);
-    while (true) {
-      var next = new MovePlanner(map, _ -> true, Integer.MAX_VALUE).drain().groups();
-      if (next.equals(map.groups())) {
-        break;
-      }
-      map = withoutMoves(map.withGroups(next));
-    }
-    for (var group : map.activeGroups()) {
+    for (var group : afterAllMoves(drainingMap, MovePlanner::drain).activeGroups()) {
       for (var disk : group.disks()) {
         // Shards cannot be copied from a failed disk; {@link FailedDisks} replaces it.
         if (drainingMap.draining().contains(disk) && !drainingMap.failed().contains(disk)) {
@@ -142,6 +135,25 @@ public final class Relocation {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns groups that hold no data yet, as rebalancing would leave them. They survive as much as
+   * before, but larger machines have more of their positions.
+   */
+  public static List<PlacementGroup> balanced(ClusterMap map, List<PlacementGroup> empty) {
+    return afterAllMoves(map.withGroups(empty), MovePlanner::balance).groups();
+  }
+
+  private static ClusterMap afterAllMoves(ClusterMap start, UnaryOperator<MovePlanner> moves) {
+    var map = withoutMoves(start);
+    while (true) {
+      var next = moves.apply(new MovePlanner(map, _ -> true, Integer.MAX_VALUE)).groups();
+      if (next.equals(map.groups())) {
+        return map;
+      }
+      map = withoutMoves(map.withGroups(next));
+    }
   }
 
   private static ClusterMap withoutMoves(ClusterMap map) {
