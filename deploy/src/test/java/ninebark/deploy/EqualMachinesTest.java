@@ -247,6 +247,44 @@ class EqualMachinesTest {
     assertHas(() -> machines.client("a"), List.of("after"));
   }
 
+  @Test
+  @Tag("soak")
+  void three_machines_become_two() throws Exception {
+    startTwoThatEraseQuickly();
+    machines.join("c", machines.invite("b"));
+    Owner.upload(machines.client("c"), "before");
+    drainFirstMachine("two AZs would remain");
+    Owner.verify(machines.client("c"), "before", "during");
+  }
+
+  @Test
+  @Tag("soak")
+  void two_machines_become_one() throws Exception {
+    startTwoThatEraseQuickly();
+    Owner.upload(machines.client("b"), "before");
+    drainFirstMachine("one AZ would remain");
+    machines.stop("b");
+    machines.start("b", Map.of());
+    Owner.upload(machines.client("b"), "after");
+    Owner.verify(machines.client("b"), "before", "during", "after");
+  }
+
+  private void startTwoThatEraseQuickly() throws Exception {
+    List.of("a", "b", "c").forEach(name -> machines.configure(name, Owner.QUICK_ERASURE));
+    machines.start("a", Map.of());
+    machines.joinSecond();
+  }
+
+  private void drainFirstMachine(String warning) throws Exception {
+    var name = machines.membership("a").self().name();
+    assertThat(CommandOutput.printed(1, "node", "drain", name, "--yes", data("b")))
+        .contains(warning);
+    CommandOutput.printed(0, "node", "drain", name, "--yes", "--accept-less-protection", data("b"));
+    Owner.upload(machines.client("b"), "during");
+    new Owner(machines.pages("b")).remove(Map.of("node", name));
+    machines.stop("a");
+  }
+
   private String data(String name) {
     return "--data=" + folder.resolve(name);
   }

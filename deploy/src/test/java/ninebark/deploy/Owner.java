@@ -23,6 +23,10 @@ record Owner(AdminPages pages) {
   /** Settings with which a drained disk is soon empty. */
   static final String QUICK = "rebalance: {groups-at-once: 1000}\n";
 
+  /** The same for a drain that re-encodes, and so must wait until the old stripes are erased. */
+  static final String QUICK_ERASURE =
+      QUICK + "garbage-collection: {grace: 0 s}\nsnapshots: {interval: 10 s}\n";
+
   /** The lengths of a body in the index, and of a stripe. */
   private static final List<Integer> LENGTHS = List.of(2_000, 200_000);
 
@@ -79,14 +83,19 @@ record Owner(AdminPages pages) {
   }
 
   void drainAndRemove(Path drive) throws Exception {
-    var admin = admin();
     var disk = Map.of("disk", drive.toString());
-    admin.command("/disks/drain", disk);
+    admin().command("/disks/drain", disk);
+    remove(disk);
+  }
+
+  /** Removes a disk or a node as soon as it is drained. */
+  void remove(Map<String, String> selected) {
+    var admin = admin();
     Waiting.awaitAsserted(
         TIMEOUT,
         () -> {
           Pace.pause(Duration.ofSeconds(1));
-          assertThatCode(() -> admin.command("/disks/remove", disk)).doesNotThrowAnyException();
+          assertThatCode(() -> admin.command("/disks/remove", selected)).doesNotThrowAnyException();
         });
   }
 }

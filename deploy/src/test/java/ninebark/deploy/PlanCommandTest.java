@@ -233,4 +233,14 @@ class PlanCommandTest {
         .contains("is not possible with these disks")
         .doesNotContain("Exception");
   }
+
+  @Test
+  void drives_of_different_sizes_get_a_code_that_the_smallest_does_not_limit() {
+    var command =
+        "plan --objects 1M --uploads-per-day 1GB --drive-size 2TB,4TB,4TB,8TB,12TB,20TB --drives ";
+    assertThat(run(command + 6))
+        .contains("of which 25 TB cannot be used")
+        .contains("RS(2,3) survives any 3 drives of 6");
+    assertThat(run(command + 5)).contains("found 6 sizes").endsWith("exit 2");
+  }
 }

@@ -2,6 +2,7 @@ package ninebark.deploy.membership;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>The empty groups then leave the cluster map. Otherwise a wide code, such as that of the
  * sixteen folders on which a server begins, would keep small machines from replacing that server.
  *
+ * <p>A single server does this only for codes that hold up a drain.
+ *
  * <p>Threads: one of its own re-encodes, and another measures and opens groups; any may read the
  * result.
  */
@@ -71,22 +74,27 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   private record Measured(Set<GroupId> empty, long bytes) {}
 
   public EarlierCodes(
-      MapChanges changes,
+      Index index,
+      CurrentClusterMap current,
       Disks disks,
       StorageClasses classes,
       GroupEvacuation evacuation,
       BooleanSupplier isBackgroundLeader) {
-    index = changes.index();
-    current = changes.map();
+    this.index = index;
+    this.current = current;
     this.disks = disks;
     this.classes = classes;
     this.evacuation = evacuation;
     mayWork = new RestoreHold(index).unlessHeld(RestoreHold.Scope.DISKS, isBackgroundLeader);
     current.get().groups().forEach(group -> knownSchemes.add(group.scheme()));
+    if (current.get().domains().isSingleServer()) {
+      // Its start has opened them.
+      opened = usedGroups(current.get());
+    }
     loop = new BackgroundLoop("leaving earlier codes", Cost.PER_PASS, INTERVAL, this::run);
   }
 
-  void start() {
+  public void start() {
     loop.start();
   }
 
@@ -94,7 +102,16 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     // The map is read first, so that groups of codes that are just being chosen are not in it.
     var map = current.get();
     var used = usedGroups(map);
-    return map.activeGroups().stream().filter(group -> !used.contains(group.id())).toList();
+    var unused = map.activeGroups().stream().filter(group -> !used.contains(group.id())).toList();
+    if (!map.domains().isSingleServer()) {
+      return unused;
+    }
+    var inTheWay =
+        unused.stream()
+            .filter(group -> !Collections.disjoint(map.draining(), group.disks()))
+            .map(PlacementGroup::scheme)
+            .collect(Collectors.toSet());
+    return unused.stream().filter(group -> inTheWay.contains(group.scheme())).toList();
   }
 
   private Set<GroupId> usedGroups(ClusterMap map) {
@@ -165,6 +182,12 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   }
 
   private Duration run() throws IOException {
+    if (current.get().domains().isSingleServer()) {
+      if (current.get().codes().isEmpty()) {
+        return INTERVAL;
+      }
+      keepUsedGroupsOpen(true);
+    }
     if (unusedGroups().isEmpty() || !mayWork.getAsBoolean()) {
       return INTERVAL;
     }
@@ -185,6 +208,9 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
           && !mayHaveShards(map, groups)) {
         if (current.removeGroups(map, ids(groups), () -> !mayHaveShards(map, groups))) {
           LOG.info("nothing is stored with {} any more", groups.getFirst().scheme());
+        } else if (map.domains().isSingleServer()) {
+          // No other thread would open them if the drain were cancelled during the next walk.
+          current.reopenGroups();
         }
         break;
       }

@@ -12,6 +12,8 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterMapUpdate;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DeviceClasses;
+import ninebark.deploy.setup.plan.Planning;
+import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -53,10 +55,10 @@ public record MapChanges(
     var changes = new MapChanges(index, map, config, member::machines);
     var self = member.self();
     if (!machines.isConverted()) {
-      // Only the map of a single server has no codes.
+
       changes.publish(
           now ->
-              now.codes().isEmpty()
+              now.domains().isSingleServer()
                   ? ClusterPlan.ofFirstMember(now, config, self.name(), self.az())
                   : now);
     }
@@ -143,7 +145,11 @@ public record MapChanges(
                               .withDeviceClass(Optional.empty()))
                   .toList(),
               config);
-      publish(now -> MemberMap.follow(now, machines.get(), labelled).orElse(now));
+      publish(
+          now -> {
+            var changed = MemberMap.follow(now, machines.get(), labelled);
+            return changed.isPresent() ? planning().plan(now, changed.get()) : now;
+          });
     } catch (ConfigException unusable) {
       throw new IOException(unusable.getMessage(), unusable);
     }
@@ -157,14 +163,18 @@ public record MapChanges(
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Chooses the codes for the present disks. A converted cluster gets a spare shard only by its
-   * configuration, as before, because that would re-encode all its data and might not fit.
-   */
+  /** Chooses the codes for the present disks. */
   public void updateCodes() throws IOException, ConfigException {
-    publish(
-        now ->
-            ClusterPlan.ofMembers(now, config, now.keepsSpare() || !machines.get().isConverted()));
+    publish(now -> planning().plan(now, now));
+  }
+
+  public Planning planning() {
+    return new Planning(
+        index,
+        config,
+        machines.get().isConverted()
+            ? StorePlanner.Kind.CONVERTED_CLUSTER
+            : StorePlanner.Kind.CLUSTER);
   }
 
   /** Returns the next map, or the same map. */

@@ -3,6 +3,7 @@ package ninebark.deploy.membership;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -32,8 +33,8 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   private final BooleanSupplier isBackgroundLeader;
   private final BackgroundLoop loop;
 
-  /** The disks for which this process has chosen the codes last. */
-  private List<DiskId> plannedDisks = List.of();
+  /** The disks for which this process has chosen the codes last, and whether each drained. */
+  private Map<DiskId, Boolean> plannedDisks = Map.of();
 
   /** Calls {@link MapChanges#updateDisks} for this machine, and saves the result. */
   public interface OwnDisks {
@@ -74,8 +75,11 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
 
   private void updateCodes() throws IOException {
     var now = changes.map().get();
-    var disks = now.disks().stream().map(DiskLocation::disk).toList();
-    if (now.failed().isEmpty() && !disks.equals(plannedDisks)) {
+    var disks =
+        now.disks().stream()
+            .collect(
+                Collectors.toMap(DiskLocation::disk, disk -> now.draining().contains(disk.disk())));
+    if (now.draining().containsAll(now.failed()) && !disks.equals(plannedDisks)) {
       try {
         changes.updateCodes();
       } catch (ConfigException unusable) {

@@ -15,6 +15,8 @@ import ninebark.storagenode.wire.StorageNodes;
 
 /** Plans the changes with which the cluster map follows the list of members. Pure. */
 public final class MemberMap {
+  private static final int ENOUGH_AZS = 3;
+
   private MemberMap() {}
 
   /**
@@ -23,6 +25,9 @@ public final class MemberMap {
    *
    * <p>The disks of a removed machine wait for a member of their AZ that has not added its disks
    * yet. Otherwise repair would begin on the other AZs, and all of it would be moved back later.
+   *
+   * <p>They also count as draining, so that codes are chosen without them, once their machine is
+   * replaced or three AZs remain. A smaller cluster shrinks only if its owner drains them.
    */
   public static Optional<ClusterMap> follow(
       ClusterMap map, Machines machines, List<DiskLocation> joining) throws IOException {
@@ -40,14 +45,24 @@ public final class MemberMap {
     ofRemoved(map, machines)
         .filter(disk -> !awaitedAzs.contains(disk.az()))
         .forEach(disk -> failed.add(disk.disk()));
-    var marked = map.next(map.disks(), map.groups(), map.draining(), map.balancing(), failed);
+    var draining = new LinkedHashSet<>(map.draining());
+    var remainingAzs =
+        Stream.concat(map.remainingDisks().stream(), added.stream())
+            .filter(disk -> !failed.contains(disk.disk()))
+            .map(DiskLocation::az)
+            .collect(Collectors.toSet());
+    ofRemoved(map, machines)
+        .filter(disk -> failed.contains(disk.disk()))
+        .filter(disk -> remainingAzs.contains(disk.az()) || remainingAzs.size() >= ENOUGH_AZS)
+        .forEach(disk -> draining.add(disk.disk()));
+    var marked = map.next(map.disks(), map.groups(), draining, map.balancing(), failed);
     if (added.isEmpty()) {
-      return Optional.of(marked).filter(_ -> !failed.equals(map.failed()));
+      return Optional.of(marked)
+          .filter(_ -> !failed.equals(map.failed()) || !draining.equals(map.draining()));
     }
     return switch (Relocation.add(marked, added)) {
       case Relocation.Result.Planned(var after) ->
-          Optional.of(
-              map.next(after.disks(), after.groups(), map.draining(), after.balancing(), failed));
+          Optional.of(map.next(after.disks(), after.groups(), draining, after.balancing(), failed));
       case Relocation.Result.Refused(var reason) ->
           throw new IOException("the disks of this machine cannot join: " + reason);
     };

@@ -7,10 +7,10 @@ import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterMapUpdate;
-import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.IndexDrives;
 import ninebark.deploy.setup.plan.NewDisks;
+import ninebark.deploy.setup.plan.ServerClasses;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.CurrentClusterMap;
@@ -98,7 +98,7 @@ final class ServerBackend implements Backend {
   @Override
   public Shards openShards(Tiers tiers) throws IOException, ConfigException {
     var map = new CurrentClusterMap(index, new ClusterMapUpdate(index, config, folder).read());
-    var classes = new StorageClasses(ClusterPlan.classes(map.get(), config).configured(), tiers);
+    var classes = new StorageClasses(new ServerClasses(map, config), tiers);
     var local =
         inputs
             .resources()

@@ -48,6 +48,7 @@ import ninebark.deploy.admin.status.StatusCollector;
 import ninebark.deploy.admin.status.StatusEndpoints;
 import ninebark.deploy.admin.tier.TierEndpoints;
 import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
+import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.membership.IndexVoter;
 import ninebark.deploy.membership.ListChanges;
 import ninebark.deploy.membership.MachineEndpoints;
@@ -60,6 +61,8 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
 import ninebark.deploy.setup.credentials.MetricsToken;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.deploy.setup.plan.Planning;
+import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.SelfRequest;
 import ninebark.gateway.access.Account;
@@ -105,6 +108,10 @@ final class StoreAdmin {
   private final Optional<PartitionMonitor> partitions;
 
   private final Optional<MapUpkeep> upkeep;
+
+  /** Present on a single server. In a cluster, the upkeep owns this worker. */
+  private final Optional<EarlierCodes> earlierCodes;
+
   private final Optional<ListChanges> members;
   private final Optional<IndexVoter> voter;
   final DurabilityMonitor durability;
@@ -127,6 +134,7 @@ final class StoreAdmin {
     buckets = new AllBuckets(data.index, this::owners);
     members = data.member().map(this::listChanges);
     upkeep = members.map(list -> resources.add(upkeep(list)));
+    earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
     durability = resources.add(durability());
     quotas = resources.add(QuotaMonitor.start(data.index, buckets, meters));
@@ -173,13 +181,20 @@ final class StoreAdmin {
     keyService.ifPresent(KeyServiceMonitor::start);
     failedCommands.start();
     upkeep.ifPresent(MapUpkeep::start);
+    earlierCodes.ifPresent(EarlierCodes::start);
     voter.ifPresent(IndexVoter::start);
     members.ifPresent(data.admission::setCluster);
   }
 
   private ListChanges listChanges(Member member) {
     var changes = new MapChanges(data.index, data.map, config, member::machines);
-    return new ListChanges(member, changes, data.disks, workers.earlierCodes(changes));
+    return new ListChanges(member, changes, data.disks, workers.earlierCodes());
+  }
+
+  private Planning planning() {
+    return members
+        .map(list -> list.changes().planning())
+        .orElseGet(() -> new Planning(data.index, config, StorePlanner.Kind.SERVER));
   }
 
   private MapUpkeep upkeep(ListChanges list) {
@@ -207,6 +222,7 @@ final class StoreAdmin {
                 data.map,
                 data.disks,
                 data.joiningDisks,
+                planning(),
                 workers.rebalancer,
                 workers.stripeRebalancer,
                 data.server().isPresent(),

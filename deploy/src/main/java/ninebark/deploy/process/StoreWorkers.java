@@ -12,7 +12,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import ninebark.deploy.admin.lifecycle.DocumentRules;
 import ninebark.deploy.membership.EarlierCodes;
-import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.gateway.record.RunningReads;
@@ -190,12 +189,13 @@ final class StoreWorkers {
     accesses.start();
   }
 
-  /** Returns the worker with which a gateway of a cluster empties the groups of earlier codes. */
-  EarlierCodes earlierCodes(MapChanges changes) {
+  /** Returns the worker with which a gateway empties the groups of earlier codes. */
+  EarlierCodes earlierCodes() {
     var evacuation =
         new GroupEvacuation(
             core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
-    return new EarlierCodes(changes, core.disks(), core.classes(), evacuation, isBackgroundLeader);
+    return new EarlierCodes(
+        core.index(), core.map(), core.disks(), core.classes(), evacuation, isBackgroundLeader);
   }
 
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {

@@ -42,13 +42,22 @@ class CostGrowthTest {
    */
   private static final Map<String, String> WITHOUT_PASS =
       Map.of(
-          "check of the backup", "a provider",
-          "check of remote tiers", "a provider",
-          "index divergence check", "several replicas",
-          "stripe rebalancing", "drives of unequal fill",
-          "KMS key usage", "a key whose deletion is scheduled; GET /keys makes the same pass",
-          "inventories", "an inventory",
-          "abandoned uploads", "open uploads, whose number does not follow the size");
+          "check of the backup",
+          "a provider",
+          "check of remote tiers",
+          "a provider",
+          "index divergence check",
+          "several replicas",
+          "stripe rebalancing",
+          "drives of unequal fill",
+          "KMS key usage",
+          "a key whose deletion is scheduled; GET /keys makes the same pass",
+          "inventories",
+          "an inventory",
+          "leaving earlier codes",
+          "a drain that changes the codes",
+          "abandoned uploads",
+          "open uploads, whose number does not follow the size");
 
   private static final List<Findings> RUNS = new ArrayList<>();
   private static final Map<String, List<Measurement>> BY_TITLE = new LinkedHashMap<>();

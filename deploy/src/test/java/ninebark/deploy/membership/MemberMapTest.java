@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,13 +17,17 @@ import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.ClusterMapChange;
+import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +44,9 @@ class MemberMapTest {
   void beginAsOneServer() throws ConfigException {
     var disks = ClusterPlan.imaginaryDisks(DiskFolders.layout(CONFIG));
     var single = ClusterPlan.first(new UUID(1, 1), disks, CONFIG);
-    map = ClusterPlan.ofMembers(ClusterPlan.ofFirstMember(single, CONFIG, "a", "a"), CONFIG);
+    map =
+        new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER)
+            .plan(ClusterPlan.ofFirstMember(single, CONFIG, "a", "a"));
   }
 
   private static Machine machine(String name, String az) {
@@ -51,16 +58,22 @@ class MemberMapTest {
   }
 
   private void join(String name, String az) throws Exception {
+    join(name, az, 4);
+  }
+
+  private void join(String name, String az, int diskCount) throws Exception {
     machines = machines.with(machine(name, az));
     var disks =
-        IntStream.range(0, 4)
+        IntStream.range(0, diskCount)
             .mapToObj(
                 n -> new DiskLocation(new DiskId(new UUID(name.hashCode(), n)), name, name, az, 4))
             .toList();
     var added = MemberMap.follow(map, machines, disks).orElseThrow();
     assertThat(ClusterMapChange.refusal(map, added)).isEmpty();
-    map = ClusterPlan.ofMembers(added, CONFIG);
-    assertThat(ClusterPlan.ofMembers(map, CONFIG)).as("a restart changes nothing").isEqualTo(map);
+    map = new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER).plan(added);
+    assertThat(new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER).plan(map))
+        .as("a restart changes nothing")
+        .isEqualTo(map);
   }
 
   private StripeKind longTermKind() {
@@ -97,6 +110,22 @@ class MemberMapTest {
     assertThat(map.failed()).hasSize(4);
     assertThat(map.codes()).isEqualTo(codes);
     assertThat(MemberMap.released(map, machines)).as("groups still use them").isEmpty();
+  }
+
+  @Test
+  void a_replacement_with_fewer_drives_brings_codes_that_need_no_failed_disk() throws Exception {
+    join("b", "b");
+    join("c", "c");
+    machines = machines.with(machine("c", "c").removed());
+    join("d", "c", 2);
+    var empty = new DiskStatus(DiskState.UP, Optional.empty(), 9, 0, 9, 0, 0, 1, 0);
+    map =
+        FailedDisks.replaceFailed(
+                map, disk -> map.failed().contains(disk) ? DiskStatus.OFFLINE : empty)
+            .orElseThrow();
+    assertThat(survivedAzCount()).isOne();
+    assertThat(map.groups(longTermKind()))
+        .allMatch(group -> Collections.disjoint(group.disks(), map.failed()));
   }
 
   @Test

@@ -185,7 +185,7 @@ public final class SimulatedGateway {
             inputs, workers, Optional.empty(), Md5.JDK, AuditLog.NONE, config::drainTimeout);
     service.gateway.minio().setReport(new AlwaysReady());
     var changes = new MapChanges(index, map, config, this::machines);
-    earlierCodes = workers.earlierCodes(changes);
+    earlierCodes = workers.earlierCodes();
     var self = member(inputs.name(), "az-1");
     var upkeep =
         new MapUpkeep(
@@ -198,6 +198,7 @@ public final class SimulatedGateway {
                 map,
                 disks,
                 JoiningDisks.OF_MEMBER,
+                changes.planning(),
                 workers.rebalancer,
                 workers.stripeRebalancer,
                 false,

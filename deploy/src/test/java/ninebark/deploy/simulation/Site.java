@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.process.SimulatedGateway;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.storagenode.ClusterMap;
@@ -147,7 +147,9 @@ final class Site {
               receiver,
               Optional.of(Scheme.rs(1 + random.nextInt(2), 2))
                   .filter(_ -> shape == Shape.NARROW_CODE));
-      firstMap = ClusterPlan.ofMembers(new ClusterMap(cluster, 0, disks, List.of()), config);
+      firstMap =
+          new StorePlanner(config, StorePlanner.Kind.CLUSTER)
+              .plan(new ClusterMap(cluster, 0, disks, List.of()));
     } catch (ConfigException refused) {
       throw new IllegalStateException(refused);
     }

@@ -108,9 +108,15 @@ public final class GroupEvacuation {
     var target = Packs.Target.of(map.get().groups(transitions.kinds().get(storageClass)), false);
     var packer = new Packer(index, stripes, target, throttle, _ -> {});
     boolean hasFound = false;
+    var encoding = transitions.encoding();
     for (var group : groups) {
       var page = stripesAfter(new Ledger.Position(group, new StripeId(0, 0)));
       for (; !page.isEmpty(); page = stripesAfter(page.getLast())) {
+        if (!encoding.equals(transitions.encoding())) {
+          // These groups may be in use again, for example because a drain was cancelled.
+          packer.flush(isLeaving);
+          return true;
+        }
         for (var found : Query.FindReferences.forAll(index, page)) {
           hasFound = true;
           packer.add(new Packer.Source(found.partition(), found.row(), found.extent()));

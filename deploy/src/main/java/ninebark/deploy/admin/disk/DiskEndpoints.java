@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.deploy.setup.plan.JoiningDisks;
+import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
@@ -47,6 +49,7 @@ public record DiskEndpoints(
     CurrentClusterMap map,
     Disks disks,
     JoiningDisks joining,
+    Planning planning,
     Rebalancer rebalancer,
     StripeRebalancer stripeRebalancer,
     boolean hasLocalDisks,
@@ -71,6 +74,7 @@ public record DiskEndpoints(
   static final String WHERE = "where";
 
   static final String FORCE = "force";
+  static final String LESS_PROTECTION = "accept-less-protection";
 
   /** Speed of a drain beside client traffic, while none was measured. */
   private static final long ASSUMED_BYTES_PER_SECOND = 50L << 20;
@@ -82,8 +86,14 @@ public record DiskEndpoints(
         FORECAST,
         AdminEndpoint.get(AdminAction.GET_STATUS, request -> select(request, this::forecast)));
     all.put(ADD, AdminEndpoint.post(AdminAction.MANAGE_DISKS, this::add));
-    all.put(DRAIN, command(this::drain));
-    all.put(CANCEL, command(ids -> change(now -> Relocation.cancelDrain(now, ids))));
+    all.put(
+        DRAIN,
+        AdminEndpoint.post(
+            AdminAction.MANAGE_DISKS,
+            request ->
+                select(
+                    request, ids -> drain(ids, request.parameter(LESS_PROTECTION).isPresent()))));
+    all.put(CANCEL, command(this::cancelDrain));
     all.put(REMOVE, command(this::remove));
     all.put(
         FAIL,
@@ -169,15 +179,34 @@ public record DiskEndpoints(
   }
 
   /** Drains disks. The data of offline disks is restored from the other shards instead. */
-  private Response drain(List<DiskId> ids) throws IOException {
+  private Response drain(List<DiskId> ids, boolean acceptsLessProtection) throws IOException {
+    var planner = planning.planner();
+    var stored = planning.stored();
     var offline = ids.stream().filter(this::isOffline).toList();
     if (!map.get().failed().containsAll(offline)) {
+      if (planner.drain(withOfflineFailed(ids), ids, stored, acceptsLessProtection)
+          instanceof Relocation.Result.Refused(var reason)) {
+        return Response.error(409, reason);
+      }
       var failed = fail(offline, false);
       if (failed.status() != 200) {
         return failed;
       }
     }
-    return change(now -> Relocation.drain(now, ids));
+    return change(now -> planner.drain(now, ids, stored, acceptsLessProtection));
+  }
+
+  /** Returns the map from which a drain of these disks starts. */
+  private ClusterMap withOfflineFailed(List<DiskId> ids) throws IOException {
+    var now = map.refresh();
+    var failed = new LinkedHashSet<>(now.failed());
+    ids.stream().filter(this::isOffline).forEach(failed::add);
+    return now.next(now.disks(), now.groups(), now.draining(), now.balancing(), failed);
+  }
+
+  private Response cancelDrain(List<DiskId> ids) throws IOException {
+    var planner = planning.planner();
+    return change(now -> planner.cancelDrain(now, ids));
   }
 
   /**
@@ -276,8 +305,20 @@ public record DiskEndpoints(
     return response;
   }
 
-  private Response forecast(List<DiskId> ids) {
-    long bytes = ids.stream().mapToLong(id -> disks.status(id).liveBytes()).sum();
+  private Response forecast(List<DiskId> ids) throws IOException {
+    var planner = planning.planner();
+    var stored = planning.stored();
+    var now = withOfflineFailed(ids);
+    return switch (planner.drain(now, ids, stored, true)) {
+      case Relocation.Result.Refused(var reason) -> Response.error(409, reason);
+      case Relocation.Result.Planned(var next) ->
+          forecast(ids, ChangePreview.of(planner, now, next, stored));
+    };
+  }
+
+  private Response forecast(List<DiskId> ids, ChangePreview preview) {
+    long bytes =
+        preview.reencodedBytes() + ids.stream().mapToLong(id -> disks.status(id).liveBytes()).sum();
     var time = drainTime(bytes);
     return Response.json(
         new DrainForecast(
@@ -287,7 +328,8 @@ public record DiskEndpoints(
             rebalancer.bytesPerSecond().orElse(ASSUMED_BYTES_PER_SECOND),
             rebalancer.bytesPerSecond().isPresent(),
             time.toSeconds(),
-            clock.instant().plus(time)));
+            clock.instant().plus(time),
+            Optional.of(preview)));
   }
 
   private Duration drainTime(long bytes) {

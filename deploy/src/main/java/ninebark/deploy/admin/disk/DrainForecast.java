@@ -3,11 +3,14 @@ package ninebark.deploy.admin.disk;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import ninebark.storagenode.units.Amounts;
 
 /**
  * The effort of draining disks, as {@code GET /disks/forecast} returns it: the data without
  * garbage, and the time at the speed of earlier moves, or at an assumed one.
+ *
+ * @param preview empty if the server runs an earlier release
  */
 record DrainForecast(
     List<String> disks,
@@ -16,10 +19,12 @@ record DrainForecast(
     long bytesPerSecond,
     boolean measured,
     long seconds,
-    Instant finished) {
+    Instant finished,
+    Optional<ChangePreview> preview) {
 
   String text() {
-    return (offline.isEmpty()
+    return preview.map(ChangePreview::text).orElse("")
+        + (offline.isEmpty()
             ? ""
             : "Offline, so their data is restored from other disks: "
                 + String.join(", ", offline)

@@ -2,6 +2,7 @@ package ninebark.deploy.admin.disk;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.bench.units.TimeSpanConverter;
@@ -27,6 +28,11 @@ public final class DrainOptions {
       description = "Do not start if it takes longer than this, such as '2 h'.")
   private Optional<Duration> deadline = Optional.empty();
 
+  @Option(
+      names = "--accept-less-protection",
+      description = "Drain even if the store survives fewer failures afterwards.")
+  private boolean acceptsLessProtection;
+
   public int drain(AdminOptions server, Map<String, String> selected)
       throws IOException, InterruptedException {
     var response = server.send(to -> to.query(DiskEndpoints.FORECAST, selected));
@@ -40,10 +46,19 @@ public final class DrainOptions {
       throw new IOException("the drain takes longer than the deadline; it was not started");
     }
     if (!yes) {
-      spec.commandLine().getErr().println("ninebark: add --yes to start");
+      boolean isWeaker = forecast.preview().flatMap(ChangePreview::lostProtection).isPresent();
+      spec.commandLine()
+          .getErr()
+          .printf(
+              "ninebark: add --yes%s to start%n",
+              isWeaker && !acceptsLessProtection ? " --accept-less-protection" : "");
       return CommandLine.ExitCode.SOFTWARE;
     }
+    var parameters = new HashMap<>(selected);
+    if (acceptsLessProtection) {
+      parameters.put(DiskEndpoints.LESS_PROTECTION, "yes");
+    }
     return server.print(
-        to -> to.command(DiskEndpoints.DRAIN, selected), DisksView.class, DisksView::text);
+        to -> to.command(DiskEndpoints.DRAIN, parameters), DisksView.class, DisksView::text);
   }
 }

@@ -457,7 +457,7 @@ final class LiveClaims {
             missingTime(snapshot, kind, config).total(),
             AzLoss.RepairPriority.LEAST_REMAINING_REDUNDANCY_FIRST);
     var risks = risks(snapshot, kind, config);
-    if (snapshot.map.codes().isPresent() && !risks.areApart(present)) {
+    if (!snapshot.map.domains().isSingleServer() && !risks.areApart(present)) {
       return risks.withAzLoss(present, loss);
     }
     return snapshot.map.groups(kind).stream()

@@ -2,14 +2,19 @@ package ninebark.deploy.admin.durability;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.MissingTime;
 import ninebark.erasure.durability.Nines;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.scrubber.journal.MeasuredRebuild;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.file.DeviceClass;
 
 /**
@@ -37,6 +42,23 @@ public record PlannedDurability(
   public record Drives(
       DeviceClass deviceClass, long bytes, long freeBytes, double rebuildBytesPerSecond) {}
 
+  /**
+   * Returns the durability if each drive takes as long to rebuild as the largest does when full.
+   */
+  public static PlannedDurability ofFullDrives(
+      ClusterPlan.Standard standard, NinebarkConfig config) {
+    var tree = standard.map().domains();
+    var largest =
+        Collections.max(
+            tree.drives(), Comparator.comparingLong(FailureDomains.PhysicalDrive::capacityBytes));
+    var kind = largest.folders().getFirst().drive().deviceClass();
+    return of(
+        standard,
+        config,
+        new Drives(kind, largest.capacityBytes(), 0, MissingTime.assumedBytesPerSecond(kind)),
+        !tree.isSingleServer());
+  }
+
   public static PlannedDurability of(
       ClusterPlan.Standard standard, NinebarkConfig config, Drives drives, boolean hasAzs) {
     var map = standard.map();
@@ -59,7 +81,11 @@ public record PlannedDurability(
             config.scrub().interval(drives.deviceClass),
             Map.of(),
             _ -> false,
-            Math.min(INDEX_COPIES, disks.size()),
+            Math.min(
+                INDEX_COPIES,
+                hasAzs
+                    ? (int) map.disks().stream().map(DiskLocation::node).distinct().count()
+                    : disks.size()),
             config.snapshots().interval(),
             hasAzs,
             LiveClaims.Reencoding.ON_TIME,

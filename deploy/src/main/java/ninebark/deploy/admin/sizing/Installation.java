@@ -59,6 +59,23 @@ public record Installation(
         OptionalLong.empty());
   }
 
+  Installation withDriveBytes(long bytes) {
+    return new Installation(
+        nodeCount,
+        azCount,
+        drivesPerNode,
+        bytes,
+        deviceClass,
+        networkBitsPerSecond,
+        azBitsPerSecond,
+        objectCount,
+        dataBytes,
+        uploadedBytesPerDay,
+        downloadedBytesPerDay,
+        deletedBytesPerDay,
+        uploadBytes);
+  }
+
   public int driveCount() {
     return nodeCount * drivesPerNode;
   }

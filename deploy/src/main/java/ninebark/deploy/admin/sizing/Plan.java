@@ -2,6 +2,7 @@ package ninebark.deploy.admin.sizing;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -75,6 +76,11 @@ public final class Plan {
   }
 
   private final Installation store;
+  private final List<Long> driveSizes;
+
+  /** The shards on the fullest drive, relative to the mean of all drives. */
+  private final double fullestDriveFactor;
+
   private final NinebarkConfig config;
   private final ClusterPlan.Standard standard;
   private final Space usable;
@@ -90,13 +96,33 @@ public final class Plan {
    * @throws ConfigException if the drives cannot provide the class STANDARD as it is configured
    */
   public Plan(Installation store, NinebarkConfig config) throws ConfigException {
-    this.store = store;
+    this(store, Collections.nCopies(store.driveCount(), store.driveBytes()), config);
+  }
+
+  /**
+   * Plans drives of any sizes. Their work is estimated for equal drives that hold as much.
+   *
+   * @param driveSizes the bytes of each drive, machine by machine
+   */
+  Plan(Installation given, List<Long> driveSizes, NinebarkConfig config) throws ConfigException {
+    this.driveSizes = driveSizes;
     this.config =
         config.withDurability(
-            config.durability().withLinkGbitPerSecond(store.networkBitsPerSecond() / 1e9));
-    standard = ClusterPlan.standard(disks(store, config), this.config, store.isCluster());
+            config.durability().withLinkGbitPerSecond(given.networkBitsPerSecond() / 1e9));
+    standard =
+        ClusterPlan.standard(disks(given, driveSizes, config), this.config, given.isCluster());
     var upload = standard.classes().kind(StorageClasses.STANDARD).scheme();
     var longTerm = standard.classes().longTermKinds().get(StorageClasses.STANDARD).scheme();
+    if (hasEqualDrives()) {
+      store = given;
+      fullestDriveFactor = 1;
+    } else {
+      long positionBytes = standard.usableBytes(config) / longTerm.k();
+      store = given.withDriveBytes(positionBytes * longTerm.n() / given.driveCount());
+      fullestDriveFactor =
+          (double) Math.min(positionBytes, Collections.max(driveSizes))
+              / (double) store.driveBytes();
+    }
     double stripeBytes = Math.min(config.stripes().stripeBytes(), store.containerBytes());
     // The size of the objects and the room for them depend on each other, but only a little.
     double roughBytes =
@@ -123,7 +149,8 @@ public final class Plan {
   }
 
   /** A single server spreads its drives over a few nodes and AZs, which are only names. */
-  private static List<DiskLocation> disks(Installation store, NinebarkConfig config) {
+  private static List<DiskLocation> disks(
+      Installation store, List<Long> sizes, NinebarkConfig config) {
     var disks = new ArrayList<DiskLocation>();
     for (int number = 0; number < store.driveCount(); number++) {
       int node =
@@ -136,11 +163,19 @@ public final class Plan {
                   "node-" + node,
                   "node-" + node,
                   "az-" + az,
-                  store.driveBytes())
+                  sizes.get(number))
               .withDrive(
-                  new Drive(name, name, name, name, store.deviceClass(), store.driveBytes())));
+                  new Drive(name, name, name, name, store.deviceClass(), sizes.get(number))));
     }
     return disks;
+  }
+
+  boolean hasEqualDrives() {
+    return driveSizes.stream().distinct().count() == 1;
+  }
+
+  List<Long> driveSizes() {
+    return driveSizes;
   }
 
   public Installation installation() {
@@ -158,7 +193,7 @@ public final class Plan {
   Optional<Plan> withOppositeSpare() {
     var durability = config.durability().withSurvivesAzAndDisk(!standard.map().keepsSpare());
     try {
-      return Optional.of(new Plan(store, config.withDurability(durability)))
+      return Optional.of(new Plan(store, driveSizes, config.withDurability(durability)))
           .filter(other -> !other.costs.longTerm().equals(costs.longTerm()));
     } catch (ConfigException impossible) {
       return Optional.empty();
@@ -459,7 +494,11 @@ public final class Plan {
 
   /** Returns the bytes that a rebuild writes to a new drive. */
   public double rebuiltBytes() {
-    return packCount() * costs.longTerm().n() * costs.shardBytes() / store.driveCount();
+    return packCount()
+        * costs.longTerm().n()
+        * costs.shardBytes()
+        / store.driveCount()
+        * fullestDriveFactor;
   }
 
   /** Returns the work of all drives for a rebuild. */
@@ -512,7 +551,8 @@ public final class Plan {
   }
 
   public PlannedDurability durability() {
-    long free = (long) Math.max(0, (double) store.driveBytes() - rebuiltBytes());
+    long free =
+        (long) Math.max(0, fullestDriveFactor * (double) store.driveBytes() - rebuiltBytes());
     var drives =
         new PlannedDurability.Drives(
             store.deviceClass(), (long) rebuiltBytes(), free, rebuildBytesPerSecond());

@@ -2,11 +2,15 @@ package ninebark.deploy.admin.sizing;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import ninebark.bench.units.ByteSizeConverter;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
@@ -56,8 +60,10 @@ public final class PlanCommand implements Callable<Integer> {
       paramLabel = "BYTES",
       required = true,
       converter = ByteSizeConverter.class,
-      description = "Size of each drive, such as 20TB.")
-  private ByteSize driveSize;
+      split = ",",
+      description =
+          "Size of each drive, such as 20TB. If they differ, list the drives of one machine, or those of all machines in turn, such as 4TB,8TB,20TB.")
+  private List<ByteSize> driveSizes;
 
   @Option(names = "--drive-type", paramLabel = "TYPE", description = "hdd or flash. Default: hdd.")
   private DeviceClass deviceClass = DeviceClass.HDD;
@@ -158,7 +164,12 @@ public final class PlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, ConfigException {
     var settings = config.isPresent() ? ConfigFile.read(config.get()) : NinebarkConfig.DEFAULT;
-    var text = new PlanText(new Plan(installation(), settings));
+    var store = installation();
+    var sizes =
+        IntStream.range(0, store.driveCount())
+            .mapToObj(drive -> driveSizes.get(drive % driveSizes.size()).bytes())
+            .toList();
+    var text = new PlanText(new Plan(store, sizes, settings));
     var out = spec.commandLine().getOut();
     out.print(text.text());
     out.flush();
@@ -178,6 +189,11 @@ public final class PlanCommand implements Callable<Integer> {
     require(
         azCount >= 1 && azCount <= nodes,
         "--azs: found %d, expected 1 to %d, the number of --nodes".formatted(azCount, nodes));
+    require(
+        List.of(1, drives, drives * nodes).contains(driveSizes.size()),
+        "--drive-size: found %d sizes, expected one, or one for each drive"
+            .formatted(driveSizes.size()));
+    var driveSize = Collections.min(driveSizes, Comparator.comparingLong(ByteSize::bytes));
     require(
         driveSize.bytes() >= 1e9,
         "--drive-size: found %d bytes, expected a size with its unit, such as 20TB"

@@ -29,6 +29,21 @@ public record PlanText(Plan plan) {
     return text.toString();
   }
 
+  private String sizes() {
+    var sizes = plan.driveSizes().stream().mapToDouble(Long::doubleValue).summaryStatistics();
+    double unusedBytes = sizes.getSum() - plan.installation().rawBytes();
+    return plan.hasEqualDrives()
+        ? bytes(sizes.getMax())
+        : "%s to %s (%s in all%s)"
+            .formatted(
+                bytes(sizes.getMin()),
+                bytes(sizes.getMax()),
+                bytes(sizes.getSum()),
+                unusedBytes < sizes.getSum() / 1000
+                    ? ""
+                    : ", of which " + bytes(unusedBytes) + " cannot be used");
+  }
+
   private String summary() {
     var store = plan.installation();
     var space = plan.space();
@@ -44,7 +59,7 @@ public record PlanText(Plan plan) {
     """
         .formatted(
             Amounts.count(store.driveCount(), plan.driveName()),
-            bytes((double) store.driveBytes()),
+            sizes(),
             store.isCluster()
                 ? " in %d nodes and %s"
                     .formatted(store.nodeCount(), Amounts.count(store.azCount(), "AZ"))

@@ -80,6 +80,10 @@ enum FindingText {
       "the index has no mirror, because its drive has too little free space: damage to its files"
           + " would lose objects",
       "delete objects, or enlarge the drive"),
+  SPACE_UNUSABLE(
+      Level.OK,
+      "{13 TiB} of the larger drives cannot be used, because the other shards of {RS(2,2)} would have no room on the smaller drives",
+      "no action is needed; for more space, {add a drive of 18 TiB, which gives up to 16 TiB more}"),
   FIRST_FOLDER_DRAINING(
       Level.WARNING,
       "the data folder still holds {7.0 GiB} of shards; objects that have not moved to the drives"

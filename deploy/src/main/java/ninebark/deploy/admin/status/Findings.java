@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import ninebark.gateway.events.feed.ChangeSender;
 import ninebark.gateway.remote.replication.SiteStatus;
+import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.backup.BackupStatus;
 import ninebark.lifecycle.tier.TierStatus;
 import ninebark.metadata.ChangeFeed;
@@ -81,6 +82,7 @@ final class Findings {
     all.found.addAll(all.nodes.outages());
     snapshot.map().disks().stream().filter(disk -> !all.nodes.isDown(disk)).forEach(all::disk);
     all.firstFolder();
+    all.unusableSpace();
     all.restorations();
     all.recovery();
     all.trouble();
@@ -108,6 +110,19 @@ final class Findings {
 
   private void report(FindingText text, Object... values) {
     found.add(text.with(values));
+  }
+
+  private void unusableSpace() {
+    snapshot.classes().stream()
+        .filter(one -> one.name().equals(StorageClasses.STANDARD))
+        .findFirst()
+        .flatMap(
+            one ->
+                UnusableSpace.find(
+                    snapshot.map(),
+                    one.longTermKind(),
+                    disk -> snapshot.disk(disk).status().capacityBytes()))
+        .ifPresent(found::add);
   }
 
   private void firstFolder() {

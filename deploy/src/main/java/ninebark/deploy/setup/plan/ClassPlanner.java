@@ -1,23 +1,30 @@
 package ninebark.deploy.setup.plan;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ChosenCodes.Schemes;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.placement.Capacity;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.placement.Placement;
+import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.units.Amounts;
 
@@ -35,14 +42,30 @@ final class ClassPlanner {
   private static final int SAMPLE_GROUPS = 16;
 
   /** The stripes of uploads, and of data older than a day. */
-  record Kinds(StripeKind upload, StripeKind longTerm) {}
+  record Kinds(StripeKind upload, StripeKind longTerm) {
+    Schemes schemes() {
+      return new Schemes(upload.scheme(), longTerm.scheme());
+    }
+  }
 
   private final NinebarkConfig config;
   private final Map<Optional<String>, FailureDomains> disks = new HashMap<>();
   private final Map<StripeKind, Placement.Result> samples = new HashMap<>();
+  private final Map<Optional<String>, Capacity> capacities = new HashMap<>();
+  private final Map<StripeKind, Long> usableBytes = new HashMap<>();
+  private final Optional<ClassPlanner> before;
   private ClusterMap map;
 
   ClassPlanner(ClusterMap map, NinebarkConfig config) {
+    this(map, config, Optional.empty());
+  }
+
+  /**
+   * @param before the store before a change. Without it, the sizes of drives are ignored, as in
+   *     release 0.2.0
+   */
+  ClassPlanner(ClusterMap map, NinebarkConfig config, Optional<ClassPlanner> before) {
+    this.before = before;
     this.map = map;
     this.config = config;
   }
@@ -100,13 +123,15 @@ final class ClassPlanner {
   private Schemes choose(String name, Optional<String> deviceClass, boolean needsSpare) {
     var tree = disksOf(deviceClass);
     Predicate<Scheme> fits = scheme -> isPossible(name, scheme, deviceClass, needsSpare);
-    boolean isCluster = map.codes().isPresent();
+    boolean isCluster = !tree.isSingleServer();
     var byFolders = new SchemeChoice(tree.folders(), config, isCluster, needsSpare, fits);
     if (tree.drives().stream().allMatch(drive -> drive.hardware().names().isEmpty())) {
       return byFolders.usual();
     }
     if (!tree.hasSharedDrives()) {
-      return forGoal(name, byFolders);
+      return followsSizes(deviceClass)
+          ? forSizes(name, deviceClass, byFolders, fits)
+          : forGoal(name, byFolders);
     }
     var isApart =
         fits.and(
@@ -136,6 +161,89 @@ final class ClassPlanner {
                 sharesDrivesAlready() && !tree.dividesSingleDrives()
                     ? forGoal(name, byFolders)
                     : wanted);
+  }
+
+  /** On mixed device classes, narrow groups would make the store look as if it used only one. */
+  private boolean followsSizes(Optional<String> deviceClass) {
+    return before.isPresent()
+        && capacity(deviceClass).isUnequal()
+        && disksOf(deviceClass).folders().stream().map(DiskLocation::deviceClass).distinct().count()
+            == 1;
+  }
+
+  private Schemes forSizes(
+      String name, Optional<String> deviceClass, SchemeChoice choice, Predicate<Scheme> fits) {
+    Map<Scheme, UnequalDrives.Yield> known = new HashMap<>();
+    Function<Scheme, UnequalDrives.Yield> yields =
+        scheme ->
+            known.computeIfAbsent(
+                scheme,
+                _ ->
+                    fits.test(scheme)
+                        ? yieldOf(new StripeKind(scheme, deviceClass, Optional.empty()))
+                        : UnequalDrives.Yield.NONE);
+    var usual = forGoal(name, choice);
+    if (Stream.of(usual.upload(), usual.longTerm())
+        .anyMatch(scheme -> yields.apply(scheme).usableBytes() == 0)) {
+      return usual;
+    }
+    var earlier = before.orElseThrow();
+    var present =
+        Optional.of(earlier.kinds(name)).filter(kinds -> !map.groups(kinds.longTerm).isEmpty());
+    int parity =
+        Math.max(usual.longTerm().m(), present.map(kinds -> kinds.longTerm.scheme().m()).orElse(0));
+    var drives =
+        new UnequalDrives(
+            usual,
+            yields,
+            schemes -> Math.min(config.durability().goal(name), choice.nines(schemes)),
+            Math.max(parity, SchemeChoice.WIDEST.m()));
+    if (present.isEmpty()) {
+      return drives.forNewStore();
+    }
+    var longTerm = present.get().longTerm;
+    return ids(deviceClass).containsAll(earlier.ids(longTerm.deviceClass()))
+        ? drives.afterAddition(present.get().schemes(), earlier.yieldOf(longTerm))
+        : drives.afterRemoval(present.get().schemes());
+  }
+
+  private Set<DiskId> ids(Optional<String> deviceClass) {
+    return disksOf(deviceClass).folders().stream()
+        .map(DiskLocation::disk)
+        .collect(Collectors.toSet());
+  }
+
+  private UnequalDrives.Yield yieldOf(StripeKind kind) {
+    return new UnequalDrives.Yield(
+        usableBytes(kind), tolerance(kind).map(survived -> survived.azs().survived()).orElse(0));
+  }
+
+  Capacity capacity(Optional<String> deviceClass) {
+    return capacities.computeIfAbsent(
+        deviceClass,
+        _ ->
+            new Capacity(
+                disksOf(deviceClass), _ -> config.disk().capacityBytes().orElse(Long.MAX_VALUE)));
+  }
+
+  /** Returns the bytes of objects that the empty disks hold; 0 if they are too few. */
+  long usableBytes(StripeKind kind) {
+    return usableBytes.computeIfAbsent(
+        kind.withoutCompression(),
+        _ ->
+            tolerance(kind)
+                .map(
+                    survived ->
+                        capacity(kind.deviceClass())
+                            .usableBytes(kind.scheme(), survived, map.keepsSpare()))
+                .orElse(0L));
+  }
+
+  /** Returns the failures that new groups survive; empty if the disks are too few. */
+  Optional<FaultTolerance> tolerance(StripeKind kind) {
+    return sample(kind) instanceof Placement.Result.Placed(_, var survived)
+        ? Optional.of(survived)
+        : Optional.empty();
   }
 
   /** Owners add drives when a store is full, so that must not switch it to much narrower codes. */
@@ -178,7 +286,7 @@ final class ClassPlanner {
   private boolean hasSpare(StripeKind kind) {
     return (sample(kind) instanceof Placement.Result.Placed(_, var sample)
             && sample.spareShards() > 0)
-        || (hasGroups(kind)
+        || (hasLastingGroups(kind)
             && FaultTolerance.of(map.groups(kind), map.domains()).spareShards() > 0);
   }
 
@@ -204,7 +312,7 @@ final class ClassPlanner {
           case Placement.Result.Placed(_, var sample) -> sample.shortfall(demand);
           case Placement.Result.Refused(var reason) -> Optional.of(reason);
         };
-    if (shortfall.isPresent() && hasGroups) {
+    if (shortfall.isPresent() && hasLastingGroups(kind)) {
       shortfall = FaultTolerance.of(map.groups(kind), map.domains()).shortfall(demand);
     }
     var own = requirement(storageClass, kind.scheme());
@@ -220,12 +328,25 @@ final class ClassPlanner {
 
   /** Places the groups for a kind of stripes that the disks can provide, unless it has some. */
   void addGroups(StripeKind kind) {
-    if (!hasGroups(kind)
-        && place(kind, usualGroupCount(kind)) instanceof Placement.Result.Placed(var placed, _)) {
+    if (!hasGroups(kind)) {
+      addGroups(kind, usualGroupCount(kind));
+    }
+  }
+
+  void addGroups(StripeKind kind, int count) {
+    if (place(kind, count) instanceof Placement.Result.Placed(var placed, _)) {
       var groups = new ArrayList<>(map.groups());
-      groups.addAll(placed);
+      groups.addAll(followsSizes(kind.deviceClass()) ? Relocation.balanced(map, placed) : placed);
       map = map.withGroups(groups);
     }
+  }
+
+  /** While a change is planned, groups on draining disks say nothing about its result. */
+  private boolean hasLastingGroups(StripeKind kind) {
+    return hasGroups(kind)
+        && (before.isEmpty()
+            || map.groups(kind).stream()
+                .allMatch(group -> Collections.disjoint(map.draining(), group.disks())));
   }
 
   /**

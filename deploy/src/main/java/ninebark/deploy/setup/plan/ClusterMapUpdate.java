@@ -27,17 +27,33 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
    * schemes.
    */
   public ClusterMap read() throws IOException, ConfigException {
-    var published = index.query(new Query.ReadClusterMap());
-    var current = published.isPresent() ? Optional.of(withNewDisks(published.get())) : published;
+    var current = index.query(new Query.ReadClusterMap());
     var wanted =
-        current.isPresent() ? ClusterPlan.extend(current.get(), config, false) : firstMap();
+        current.isPresent()
+            ? planning().plan(current.get(), withNewDisks(current.get()))
+            : firstMap();
     warnOfUnknownDisks(wanted, config);
     if (!current.equals(Optional.of(wanted))
         && CurrentClusterMap.publish(index, current, wanted)
             instanceof Reply.PublishClusterMap.StaleEpoch) {
       throw new IOException("the cluster map has changed while the server started; start it again");
     }
+    // An interrupted drain may have closed the groups of a code that is now used again.
+    if (current.flatMap(ClusterMap::codes).isPresent() && hasEarlierCodes(wanted)) {
+      var map = new CurrentClusterMap(index, wanted);
+      map.reopenGroups();
+      return map.get();
+    }
     return wanted;
+  }
+
+  private boolean hasEarlierCodes(ClusterMap map) throws IOException {
+    var used = planning().planner().shape(map).schemes();
+    return map.activeGroups().stream().anyMatch(group -> !used.contains(group.scheme()));
+  }
+
+  private Planning planning() {
+    return new Planning(index, config, StorePlanner.Kind.SERVER);
   }
 
   private ClusterMap firstMap() throws IOException, ConfigException {
@@ -49,7 +65,7 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
     return new ListedDisks(data, config, DiskFolders.layout(config));
   }
 
-  /** Adds the disks that the configuration has and the map lacks. */
+  /** Returns the map with the further disks of the configuration. */
   private ClusterMap withNewDisks(ClusterMap current) throws IOException, ConfigException {
     DiskFolders.requireAll(config, data, current);
     var joining = ownDisks().createNew(current.disks());
@@ -57,14 +73,15 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
       return current;
     }
     LOG.info("{} disks join the cluster map: {}", joining.size(), joining);
-    var map = new CurrentClusterMap(index, current);
+
     var labelled = DeviceClasses.label(joining, config);
     boolean retires = !config.disks().isEmpty() && FirstFolder.getsDrives(data, current, joining);
     if (retires) {
       prepareRetirement(current, labelled);
     }
-    return switch (map.change(
-        now -> retires ? Relocation.retire(now, labelled) : Relocation.add(now, labelled))) {
+    return switch (retires
+        ? Relocation.retire(current, labelled)
+        : Relocation.add(current, labelled)) {
       case Relocation.Result.Planned(var planned) -> planned;
       case Relocation.Result.Refused(var why) ->
           throw new IOException("the new disks cannot join: " + why);

@@ -22,18 +22,15 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.StripeKind;
-import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.units.Amounts;
 
 /**
- * Computes the cluster map for a configuration: placement groups for every storage class, each with
- * the promised fault tolerance. Pure.
+ * Creates first cluster maps with the {@link StorePlanner}, and describes the storage classes that
+ * a map provides. Pure.
  */
 public final class ClusterPlan {
-  /** With so many AZs, neither RS(6,2) nor RS(10,4) survives the loss of one. */
-  private static final int THREE_AZS = 3;
 
   private ClusterPlan() {}
 
@@ -60,7 +57,7 @@ public final class ClusterPlan {
   /** Returns the first map of a single server. */
   public static ClusterMap first(UUID cluster, List<DiskLocation> disks, NinebarkConfig config)
       throws ConfigException {
-    return extend(new ClusterMap(cluster, 0, disks, List.of()), config, false);
+    return new StorePlanner(config, StorePlanner.Kind.SERVER).first(cluster, disks);
   }
 
   /** Returns the first map of a cluster whose machines have founded it together. */
@@ -70,69 +67,27 @@ public final class ClusterPlan {
     if (disks.stream().map(DiskLocation::az).distinct().count() == 1) {
       classes.replaceAll((_, one) -> one.withoutAzDemand());
     }
-    return extend(new ClusterMap(cluster, 0, disks, List.of()), config.withClasses(classes), true);
+    return new StorePlanner(config.withClasses(classes), StorePlanner.Kind.CLUSTER)
+        .first(cluster, disks);
   }
 
   /** The first map of a store that has only the class STANDARD, and that class. */
-  public record Standard(ClusterMap map, StorageClasses classes) {}
+  public record Standard(ClusterMap map, StorageClasses classes) {
+    /** Returns the bytes of objects that the store holds. */
+    public long usableBytes(NinebarkConfig config) {
+      return new ClassPlanner(map, config)
+          .usableBytes(classes.longTermKinds().get(StorageClasses.STANDARD));
+    }
+  }
 
   /** Chooses and places the codes of STANDARD as a new store with these disks does. */
   public static Standard standard(
       List<DiskLocation> disks, NinebarkConfig config, boolean isCluster) throws ConfigException {
     var only = Set.of(StorageClasses.STANDARD);
-    var map = extend(new ClusterMap(new UUID(0, 0), 0, disks, List.of()), only, config, isCluster);
+    var map =
+        new StorePlanner(config, isCluster ? StorePlanner.Kind.CLUSTER : StorePlanner.Kind.SERVER)
+            .first(new UUID(0, 0), disks, only);
     return new Standard(map, classes(map, only, config));
-  }
-
-  /**
-   * Returns the map with placement groups for kinds of stripes that have none yet, or the same map.
-   * A class that the disks cannot provide gets none: see {@link #classes}.
-   *
-   * @param isCluster true for a cluster at feature level 2 or more. Its map records the chosen
-   *     codes, and they may have a spare shard. Until an upgrade is finished, a cluster chooses as
-   *     a single server does, and as release 0.1.0 did
-   * @throws ConfigException if the disks cannot provide STANDARD
-   */
-  static ClusterMap extend(ClusterMap map, NinebarkConfig config, boolean isCluster)
-      throws ConfigException {
-    return extend(map, config.classes().keySet(), config, isCluster);
-  }
-
-  private static ClusterMap extend(
-      ClusterMap map, Set<String> names, NinebarkConfig config, boolean isCluster)
-      throws ConfigException {
-    return extend(
-        map, names, config, isCluster ? Optional.of(keptCodes(map, config)) : Optional.empty());
-  }
-
-  private static ClusterMap extend(
-      ClusterMap map, Set<String> names, NinebarkConfig config, Optional<ChosenCodes> kept)
-      throws ConfigException {
-    var labelled = map.withDisks(DeviceClasses.label(map.disks(), config));
-    var planner = new ClassPlanner(labelled.withCodes(kept), config);
-    Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
-    for (var name : names) {
-      var storageClass = config.classes().get(name);
-      var kinds = planner.kinds(name);
-      for (var kind : List.of(kinds.upload(), kinds.longTerm())) {
-        var refusal = planner.refusal(storageClass, kind);
-        if (refusal.isEmpty()) {
-          planner.addGroups(kind);
-        } else if (name.equals(StorageClasses.STANDARD)) {
-          throw new ConfigException(
-              "configuration of storage classes", List.of("classes.STANDARD: " + refusal.get()));
-        }
-      }
-      if (storageClass.scheme().isEmpty()) {
-        chosen.put(
-            name, new ChosenCodes.Schemes(kinds.upload().scheme(), kinds.longTerm().scheme()));
-      }
-    }
-    var after = labelled.withCodes(kept.map(codes -> new ChosenCodes(chosen, codes.keepsSpare())));
-    var groups = planner.map().groups();
-    return groups.size() == map.groups().size() && after.equals(map)
-        ? map
-        : after.withGroups(groups);
   }
 
   /**
@@ -148,54 +103,12 @@ public final class ClusterPlan {
         .forEach(
             (name, storageClass) -> {
               if (storageClass.scheme().isEmpty()) {
-                var kinds = planner.kinds(name);
-                chosen.put(
-                    name,
-                    new ChosenCodes.Schemes(kinds.upload().scheme(), kinds.longTerm().scheme()));
+                chosen.put(name, planner.kinds(name).schemes());
               }
             });
     return map.withGroups(map.groups())
         .withDisks(map.disks().stream().map(disk -> disk.onNode(node, az)).toList())
         .withCodes(Optional.of(new ChosenCodes(chosen, false)));
-  }
-
-  /**
-   * Returns the map of equal machines with the codes that a new cluster of these disks would get,
-   * or the same map if it has them. The codes stay as they are while the disks cannot survive an
-   * AZ, and while disks have failed, because new groups would be placed on those too.
-   */
-  public static ClusterMap ofMembers(ClusterMap map, NinebarkConfig config) throws ConfigException {
-    return ofMembers(map, config, true);
-  }
-
-  /**
-   * @param mayKeepSpare false if only the configuration can ask for a spare shard
-   */
-  public static ClusterMap ofMembers(ClusterMap map, NinebarkConfig config, boolean mayKeepSpare)
-      throws ConfigException {
-    var names = config.classes().keySet();
-    var chosen = map;
-    if (map.failed().isEmpty()) {
-      boolean keepsSpare =
-          config
-              .durability()
-              .survivesAzAndDisk()
-              .orElseGet(() -> mayKeepSpare && needsSpare(map, config));
-      try {
-        chosen = extend(map, names, config, Optional.of(new ChosenCodes(Map.of(), keepsSpare)));
-      } catch (ConfigException _) {
-        // The status reports that the data survives no AZ.
-      }
-    }
-    var after =
-        extend(
-            chosen,
-            names,
-            attainable(chosen, config),
-            chosen.codes().or(() -> Optional.of(new ChosenCodes(Map.of(), false))));
-    return after.equals(map)
-        ? map
-        : map.withGroups(after.groups()).withDisks(after.disks()).withCodes(after.codes());
   }
 
   /**
@@ -214,39 +127,6 @@ public final class ClusterPlan {
               : one.withoutAzDemand();
         });
     return config.withClasses(classes);
-  }
-
-  /**
-   * Returns the part of a cluster's codes that is decided before the classes are.
-   *
-   * <p>Other codes cause all data to be re-encoded, which needs room. So a cluster that has lost an
-   * AZ keeps its codes, and a cluster that began without a spare shard gets it only by its
-   * configuration.
-   */
-  private static ChosenCodes keptCodes(ClusterMap map, NinebarkConfig config) {
-    if (map.codes().isPresent() && !FailedDisks.lostAzs(map).isEmpty()) {
-      return map.codes().get();
-    }
-    return new ChosenCodes(
-        Map.of(),
-        config
-            .durability()
-            .survivesAzAndDisk()
-            .orElseGet(
-                () -> (map.groups().isEmpty() || map.keepsSpare()) && needsSpare(map, config)));
-  }
-
-  /**
-   * Returns true if RS(6,2) cannot survive the loss of an AZ, however many disks the cluster had.
-   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte.
-   */
-  private static boolean needsSpare(ClusterMap map, NinebarkConfig config) {
-    var disks = disksOf(map, Optional.empty());
-    long azs = disks.stream().map(DiskLocation::az).distinct().count();
-    return azs == THREE_AZS
-        || (azs > THREE_AZS
-            && disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
-            && !new ClassPlanner(map, config).survivesAz(SchemeChoice.PREFERRED_UPLOAD));
   }
 
   /** Returns the storage classes as the disks of the map can provide them. */
@@ -277,8 +157,7 @@ public final class ClusterPlan {
 
   /** Returns the disks of a device class that are not draining; without a class, all of them. */
   static List<DiskLocation> disksOf(ClusterMap map, Optional<String> deviceClass) {
-    return map.disks().stream()
-        .filter(location -> !map.draining().contains(location.disk()))
+    return map.remainingDisks().stream()
         .filter(location -> deviceClass.isEmpty() || location.deviceClass().equals(deviceClass))
         .toList();
   }

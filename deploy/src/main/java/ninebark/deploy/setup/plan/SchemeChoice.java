@@ -51,7 +51,7 @@ public final class SchemeChoice {
           Scheme.rs(2, 4));
 
   /** No scheme is chosen that has more data shards, all of which a repair reads. */
-  private static final Scheme WIDEST = Scheme.rs(10, 4);
+  static final Scheme WIDEST = Scheme.rs(10, 4);
 
   /** The usual schemes for uploads, best first. More shards would make uploads slower. */
   private static final List<Scheme> UPLOAD =
@@ -87,7 +87,7 @@ public final class SchemeChoice {
           Scheme.rs(1, 3));
 
   /** The most shards of an upload. */
-  private static final int MAX_UPLOAD_SHARDS = 9;
+  static final int MAX_UPLOAD_SHARDS = 9;
 
   /** The scheme for uploads wherever it reaches the goal and survives an AZ. */
   static final Scheme PREFERRED_UPLOAD = UPLOAD.getFirst();
@@ -176,9 +176,7 @@ public final class SchemeChoice {
     if (usual.longTerm().equals(WIDEST)) {
       return usual;
     }
-    return IntStream.rangeClosed(2, WIDEST.m())
-        .boxed()
-        .flatMap(m -> IntStream.rangeClosed(1, WIDEST.k()).mapToObj(k -> Scheme.rs(k, m)))
+    return all(2, WIDEST.m())
         .filter(scheme -> overhead(scheme) < overhead(usual.longTerm()) && leavesSpareDisk(scheme))
         .sorted(Comparator.comparingDouble(SchemeChoice::overhead))
         .flatMap(
@@ -186,6 +184,13 @@ public final class SchemeChoice {
         .filter(schemes -> nines(schemes) >= goalNines && isPossible(schemes.longTerm()))
         .findFirst()
         .orElse(usual);
+  }
+
+  /** Returns the schemes of every width with so many parity shards. */
+  static Stream<Scheme> all(int leastParity, int mostParity) {
+    return IntStream.rangeClosed(leastParity, mostParity)
+        .boxed()
+        .flatMap(m -> IntStream.rangeClosed(1, WIDEST.k()).mapToObj(k -> Scheme.rs(k, m)));
   }
 
   private static double overhead(Scheme scheme) {
@@ -229,7 +234,7 @@ public final class SchemeChoice {
     return possible.computeIfAbsent(scheme, canBePlaced::test);
   }
 
-  private double nines(Schemes schemes) {
+  double nines(Schemes schemes) {
     return new FirstYear(
             uploadLosses.computeIfAbsent(schemes.upload(), this::uploadLoss),
             longTermLosses.computeIfAbsent(schemes.longTerm(), this::lossWithoutRoom),

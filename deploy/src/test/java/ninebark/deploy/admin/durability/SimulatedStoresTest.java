@@ -141,7 +141,7 @@ class SimulatedStoresTest {
         _ -> false,
         0,
         Duration.ofMinutes(10),
-        map.codes().isPresent(),
+        !map.domains().isSingleServer(),
         LiveClaims.Reencoding.ON_TIME,
         List.of());
   }

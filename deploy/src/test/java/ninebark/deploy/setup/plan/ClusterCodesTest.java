@@ -81,10 +81,14 @@ class ClusterCodesTest {
   void a_new_cluster_gets_a_spare_shard_where_the_usual_codes_survive_no_az(
       int azCount, int disksPerAz, Boolean setting, String expected) throws ConfigException {
     var config = setting == null ? DEFAULT : withSpare(setting);
-    var map = ClusterPlan.extend(withoutGroups(azCount, disksPerAz), config, true);
+    var map =
+        new StorePlanner(config, StorePlanner.Kind.CLUSTER)
+            .plan(withoutGroups(azCount, disksPerAz));
 
     assertThat(codes(map, config)).isEqualTo(expected);
-    assertThat(ClusterPlan.extend(map, config, true)).as("the next start").isSameAs(map);
+    assertThat(new StorePlanner(config, StorePlanner.Kind.CLUSTER).plan(map))
+        .as("the next start")
+        .isSameAs(map);
   }
 
   @Test
@@ -101,30 +105,35 @@ class ClusterCodesTest {
                 .toList());
     var slow = DEFAULT.withDurability(DEFAULT.durability().withLinkGbitPerSecond(0.5));
 
-    assertThat(codes(ClusterPlan.extend(map, DEFAULT, true), DEFAULT))
+    assertThat(codes(new StorePlanner(DEFAULT, StorePlanner.Kind.CLUSTER).plan(map), DEFAULT))
         .isEqualTo("RS(6,2) RS(10,4)");
-    assertThat(codes(ClusterPlan.extend(map, slow, true), slow)).isEqualTo("RS(6,3) RS(10,4)");
+    assertThat(codes(new StorePlanner(slow, StorePlanner.Kind.CLUSTER).plan(map), slow))
+        .isEqualTo("RS(6,3) RS(10,4)");
   }
 
   @Test
   void an_upgraded_cluster_keeps_its_codes_until_the_configuration_asks_for_a_spare_shard()
       throws ConfigException {
-    var old = ClusterPlan.extend(withoutGroups(3, 8), DEFAULT, false);
-    assertThat(ClusterPlan.extend(old, withSpare(true), false))
+    var old = new StorePlanner(DEFAULT, StorePlanner.Kind.SERVER, false).plan(withoutGroups(3, 8));
+    assertThat(new StorePlanner(withSpare(true), StorePlanner.Kind.SERVER, false).plan(old))
         .as("at feature level 1")
         .isSameAs(old);
 
-    var upgraded = ClusterPlan.extend(old, DEFAULT, true);
+    var upgraded = new StorePlanner(DEFAULT, StorePlanner.Kind.CONVERTED_CLUSTER).plan(old);
     assertThat(codes(upgraded, DEFAULT))
         .isEqualTo(codes(old, DEFAULT))
         .isEqualTo("RS(6,3) RS(8,4)");
-    assertThat(codes(ClusterPlan.extend(upgraded, withSpare(true), true), DEFAULT))
+    assertThat(
+            codes(
+                new StorePlanner(withSpare(true), StorePlanner.Kind.CONVERTED_CLUSTER)
+                    .plan(upgraded),
+                DEFAULT))
         .isEqualTo("RS(5,4) RS(7,5)");
   }
 
   @Test
   void a_start_changes_no_code_while_an_az_is_lost_or_being_replaced() throws ConfigException {
-    var map = ClusterPlan.extend(withoutGroups(3, 8), DEFAULT, true);
+    var map = new StorePlanner(DEFAULT, StorePlanner.Kind.CLUSTER).plan(withoutGroups(3, 8));
     var lost = az(3, 8).stream().map(DiskLocation::disk).toList();
     var empty = new DiskStatus(DiskState.UP, Optional.empty(), 9, 0, 9, 0, 0, 1, 0);
     var repaired =
@@ -135,7 +144,7 @@ class ClusterCodesTest {
     var replaced = planned(Relocation.add(repaired, az(4, 8)));
 
     for (var each : List.of(repaired, replaced, planned(Relocation.remove(replaced, lost)))) {
-      assertThat(ClusterPlan.extend(each, DEFAULT, true)).isSameAs(each);
+      assertThat(new StorePlanner(DEFAULT, StorePlanner.Kind.CLUSTER).plan(each)).isSameAs(each);
       assertThat(codes(each, DEFAULT)).isEqualTo("RS(5,4) RS(7,5)");
     }
   }

@@ -94,7 +94,9 @@ class ClusterPlanTest {
     var map = ClusterPlan.first(CLUSTER, disks.subList(0, 4), config);
     for (var step : new TreeMap<>(Map.of(8, "RS(5,3)", 14, "RS(10,4)")).entrySet()) {
       var grown = Relocation.add(map, disks.subList(0, step.getKey()));
-      map = ClusterPlan.extend(((Relocation.Result.Planned) grown).map(), config, false);
+      map =
+          new StorePlanner(config, StorePlanner.Kind.SERVER)
+              .plan(((Relocation.Result.Planned) grown).map());
       assertThat(ClusterPlan.classes(map, config).longTermKinds().get("STANDARD"))
           .hasToString(step.getValue());
     }
@@ -198,7 +200,7 @@ class ClusterPlanTest {
     assertThat(map.groups(ClusterPlan.classes(map, config).kind("STANDARD")))
         .hasSameElementsAs(
             map.groups().stream().filter(group -> group.scheme().equals(Scheme.rs(6, 2))).toList());
-    assertThat(ClusterPlan.extend(map, config, false)).isEqualTo(map);
+    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
   }
 
   @Test
@@ -206,14 +208,14 @@ class ClusterPlanTest {
     var before = ConfigFile.read(write(MEDIA.formatted(flash(3))));
     var map = mapOf(before);
     var after = ConfigFile.read(write(MEDIA.formatted("")));
-    var next = ClusterPlan.extend(map, after, false);
+    var next = new StorePlanner(after, StorePlanner.Kind.SERVER).plan(map);
     assertThat(next.epoch()).isEqualTo(map.epoch() + 1);
     assertThat(next.disks()).allMatch(place -> place.deviceClass().isEmpty());
     assertThat(next.groups()).isEqualTo(map.groups());
     assertThat(refusals(next, after)).containsOnlyKeys("FAST", "CLAY");
     var twice =
         ConfigFile.read(write("device-classes: {flash: [node-1], spinning: [node-1, node-2]}"));
-    assertThatThrownBy(() -> ClusterPlan.extend(map, twice, false))
+    assertThatThrownBy(() -> new StorePlanner(twice, StorePlanner.Kind.SERVER).plan(map))
         .hasMessageContaining("flash and spinning");
   }
 
@@ -237,6 +239,6 @@ class ClusterPlanTest {
   void an_existing_plan_is_not_replaced() throws Exception {
     var config = NinebarkConfig.DEFAULT;
     var map = mapOf(config);
-    assertThat(ClusterPlan.extend(map, config, false)).isEqualTo(map);
+    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
   }
 }

@@ -61,14 +61,15 @@ class MixedDrivesTest {
 
   private ClusterMap grow(ClusterMap map, int ssds, int hardDisks) throws Exception {
     var grown = Relocation.add(map, DeviceClasses.label(insert(ssds, hardDisks), config));
-    return ClusterPlan.extend(((Relocation.Result.Planned) grown).map(), config, false);
+    return new StorePlanner(config, StorePlanner.Kind.SERVER)
+        .plan(((Relocation.Result.Planned) grown).map());
   }
 
   /**
    * Returns the device classes to which a class writes, and checks that a restart changes nothing.
    */
   private String place(ClusterMap map, String name) throws Exception {
-    assertThat(ClusterPlan.extend(map, config, false)).isEqualTo(map);
+    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
     var classes = ClusterPlan.classes(map, config);
     return Stream.of(classes.kind(name), classes.longTermKinds().get(name))
         .flatMap(kind -> map.groups(kind).stream())

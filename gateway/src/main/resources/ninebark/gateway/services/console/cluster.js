@@ -192,7 +192,8 @@ function Drain({select, name, onClose}) {
   return html`<${Confirm} title=${`Drain ${name}?`} action="Drain" onClose=${onClose}
     onConfirm=${async () => { await command('/disks/drain', select); toast('Data is moving'); onClose(); }}>
     <${Loaded} from=${forecast}>${it => html`<p>This moves ${bytes(it.bytes)} to other disks and takes about ${span(it.seconds)}
-      ${' '}at ${bytes(it.bytesPerSecond)}/s (${it.measured ? 'measured' : 'assumed'}), until ${time(it.finished)}. No object has less redundancy meanwhile.</p>
+      ${' '}at ${bytes(it.bytesPerSecond)}/s (${it.measured ? 'measured' : 'assumed'}), until ${time(it.finished)}. ${it.preview?.lostProtection ? '' : 'No object has less redundancy meanwhile.'}</p>
+      ${it.preview?.lostProtection && html`<p>Warning: ${it.preview.lostProtection}. Only the command line can start such a drain.</p>`}
       ${it.offline.length > 0 && html`<p>${count(it.offline.length, 'disk')} of it ${it.offline.length === 1 ? 'is' : 'are'} offline: the data is restored from other disks.</p>`}`}<//>
   <//>`;
 }

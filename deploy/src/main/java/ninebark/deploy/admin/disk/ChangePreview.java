@@ -1,0 +1,67 @@
+package ninebark.deploy.admin.disk;
+
+import java.util.Optional;
+import ninebark.deploy.admin.durability.PlannedDurability;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.GroupBytes;
+import ninebark.deploy.setup.plan.StorePlanner;
+import ninebark.deploy.setup.plan.StoreShape;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.units.Amounts;
+
+/**
+ * The class STANDARD before and after a change of drives or machines. A side is empty if its disks
+ * are too few for its codes, as after failures.
+ *
+ * @param reencodedBytes the data that gets other codes
+ * @param lostProtection the failures that some class no longer survives afterwards
+ */
+record ChangePreview(
+    Optional<Side> before,
+    Optional<Side> after,
+    long reencodedBytes,
+    Optional<String> lostProtection) {
+  /**
+   * @param usableBytes the objects that the empty store holds
+   * @param codes a sentence on the codes and on what may fail
+   * @param nines against failing drives, when they are full
+   */
+  record Side(long usableBytes, String codes, String nines) {
+    static Optional<Side> of(StoreShape shape, NinebarkConfig config) {
+      return shape
+          .asNewStore()
+          .map(
+              store ->
+                  new Side(
+                      shape.usableBytes(),
+                      ClusterPlan.description(store, store.map().domains().isSingleServer()),
+                      PlannedDurability.ofFullDrives(store, config).nines().toString()));
+    }
+
+    String text(String label) {
+      return "%-8s%s of usable space, and %s nines with full drives.%n        %s%n"
+          .formatted(label, Amounts.bytes(usableBytes), nines, codes);
+    }
+  }
+
+  static ChangePreview of(
+      StorePlanner planner, ClusterMap now, ClusterMap next, GroupBytes stored) {
+    var before = planner.shape(now);
+    var after = planner.shape(next);
+    return new ChangePreview(
+        Side.of(before, planner.config()),
+        Side.of(after, planner.config()),
+        after.reencodedBytes(stored),
+        after.lostProtection(before));
+  }
+
+  String text() {
+    return before.map(side -> side.text("Before:")).orElse("")
+        + after.map(side -> side.text("After:")).orElse("")
+        + lostProtection.map("WARNING: %s.%n"::formatted).orElse("")
+        + (reencodedBytes > 0
+            ? "%s of data will be re-encoded.%n".formatted(Amounts.bytes(reencodedBytes))
+            : "");
+  }
+}

@@ -1,0 +1,341 @@
+package ninebark.deploy.setup.plan;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.gateway.s3.backend.StorageClasses;
+import ninebark.storagenode.ChosenCodes;
+import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.placement.Capacity;
+import ninebark.storagenode.placement.Relocation;
+
+/**
+ * Plans the codes and placement groups for the drives that a store is to have. The first start,
+ * further drives, joins, drains and {@code ninebark plan} all use it. Pure.
+ *
+ * <p>A plan is the next cluster map, and workers derive their steps from that map alone, so a
+ * change continues after any interruption. Positions leave the draining disks, data leaves the
+ * codes that no class uses any more, and the groups of those codes are removed when they are empty.
+ *
+ * <p>Invariant: planning a planned map again returns the same map.
+ *
+ * @param mayReshape false while the previous release may run, which would choose other codes. The
+ *     sizes of drives are ignored then, and a drain changes no code
+ */
+public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape) {
+  /** With so many AZs, neither RS(6,2) nor RS(10,4) survives the loss of one. */
+  private static final int THREE_AZS = 3;
+
+  public enum Kind {
+    SERVER,
+    CLUSTER,
+    /**
+     * A cluster that an earlier release ran from a configuration file. If it has no spare shard, it
+     * gets one only by its configuration, because that re-encodes all its data.
+     */
+    CONVERTED_CLUSTER
+  }
+
+  public StorePlanner(NinebarkConfig config, Kind kind) {
+    this(config, kind, true);
+  }
+
+  /**
+   * Returns the first map of a store. A class that the disks cannot provide gets no groups.
+   *
+   * @throws ConfigException if the disks cannot provide STANDARD
+   */
+  public ClusterMap first(UUID cluster, List<DiskLocation> disks) throws ConfigException {
+    return first(cluster, disks, config.classes().keySet());
+  }
+
+  ClusterMap first(UUID cluster, List<DiskLocation> disks, Set<String> classes)
+      throws ConfigException {
+    var empty = new ClusterMap(cluster, 0, disks, List.of());
+    return following(empty, choose(empty, empty, classes, config));
+  }
+
+  /** Returns the next map for the same disks, or the same map if it needs no change. */
+  public ClusterMap plan(ClusterMap map) throws ConfigException {
+    return plan(map, map);
+  }
+
+  /**
+   * Returns the map that follows {@code before}. A cluster keeps its codes while it waits for
+   * failed disks, because new groups would be placed on those too.
+   *
+   * @param changed that map with further disks, or with other disks draining
+   */
+  public ClusterMap plan(ClusterMap before, ClusterMap changed) throws ConfigException {
+    var names = config.classes().keySet();
+    if (kind == Kind.SERVER) {
+      try {
+        return following(before, choose(before, changed, names, config));
+      } catch (ConfigException impossible) {
+        if (changed.draining().isEmpty()) {
+          throw impossible;
+        }
+        // A drain that cannot finish must not keep the server from starting.
+        return keepCodes(before, changed);
+      }
+    }
+    if (!awaitsDisks(changed)) {
+      // A cluster begins as one machine, so surviving an AZ is a goal and not a condition.
+      boolean hasOtherDisks =
+          mayReshape && !before.remainingDisks().equals(changed.remainingDisks());
+      for (var demands : hasOtherDisks ? List.of(config, withoutAzDemand()) : List.of(config)) {
+        try {
+          return keepCodes(before, choose(before, changed, names, demands));
+        } catch (ConfigException _) {
+          // The status reports that the data survives no AZ.
+        }
+      }
+    }
+    return keepCodes(before, changed);
+  }
+
+  /** Gives a drive that has replaced a smaller or larger drive its share of the data. */
+  private ClusterMap reweighted(ClusterMap map) {
+    var tree = map.activeDomains();
+    ToLongFunction<DiskLocation> bytes =
+        disk ->
+            Math.min(
+                disk.drive().capacityBytes(), config.disk().capacityBytes().orElse(Long.MAX_VALUE));
+    var ratios =
+        tree.folders().stream()
+            .mapToDouble(disk -> (double) bytes.applyAsLong(disk) / (double) disk.weight())
+            .summaryStatistics();
+    if (!tree.hasSeparateDrives()
+        || ratios.getMin() == 0
+        || ratios.getMin() >= Capacity.EQUAL_SHARE * ratios.getMax()) {
+      return map;
+    }
+    var disks =
+        map.disks().stream()
+            .map(disk -> disk.isRetiring() ? disk : disk.withWeight(bytes.applyAsLong(disk)))
+            .toList();
+    return map.next(
+        disks, map.groups(), map.draining(), !map.activeGroups().isEmpty(), map.failed());
+  }
+
+  private boolean awaitsDisks(ClusterMap map) {
+    return mayReshape ? !map.draining().containsAll(map.failed()) : !map.failed().isEmpty();
+  }
+
+  private NinebarkConfig withoutAzDemand() {
+    var classes = new LinkedHashMap<>(config.classes());
+    classes.replaceAll((_, one) -> one.withoutAzDemand());
+    return config.withClasses(classes);
+  }
+
+  /** Returns the next map, in which only newly configured classes get codes. */
+  ClusterMap keepCodes(ClusterMap before, ClusterMap changed) throws ConfigException {
+    if (kind == Kind.SERVER) {
+      return following(
+          before, provide(labelled(changed), config.classes().keySet(), config, Optional.empty()));
+    }
+    var map =
+        labelled(changed)
+            .withCodes(changed.codes().or(() -> Optional.of(new ChosenCodes(Map.of(), false))));
+    return following(
+        before,
+        provide(
+            map,
+            config.classes().keySet(),
+            ClusterPlan.attainable(changed, config),
+            Optional.empty()));
+  }
+
+  /**
+   * Plans that disks give up their data, with narrower codes if the others are too few.
+   *
+   * @param acceptsLessProtection true if the store may survive fewer failures afterwards
+   */
+  public Relocation.Result drain(
+      ClusterMap map, Collection<DiskId> disks, GroupBytes stored, boolean acceptsLessProtection) {
+    var draining = new LinkedHashSet<>(map.draining());
+    draining.addAll(disks);
+    var marked = map.next(map.disks(), map.groups(), draining, map.balancing(), map.failed());
+    if (marked.remainingDisks().size() < 2) {
+      return new Relocation.Result.Refused(
+          "a store needs at least two disks; add another drive first");
+    }
+    var result = replan(map, marked);
+    if (!(result instanceof Relocation.Result.Planned(var planned))) {
+      return result;
+    }
+    var after = shape(planned);
+    // The groups of other codes need not move, because their data is re-encoded.
+    var used = after.schemes();
+    var moving =
+        planned.groups().stream()
+            .filter(group -> !mayReshape || used.contains(group.scheme()))
+            .toList();
+    if (Relocation.drain(planned.withGroups(moving), disks)
+        instanceof Relocation.Result.Refused(var reason)) {
+      return new Relocation.Result.Refused(reason + "; " + remedy(marked));
+    }
+    var before = shape(map);
+    return after
+        .lostClass(before)
+        .or(() -> after.shortage(stored))
+        .or(
+            () ->
+                after
+                    .lostProtection(before)
+                    .filter(_ -> !acceptsLessProtection || !mayReshape)
+                    .map(
+                        loss ->
+                            loss
+                                + "; "
+                                + (mayReshape
+                                    ? "to drain nevertheless, add --accept-less-protection"
+                                    : remedy(marked))))
+        .<Relocation.Result>map(Relocation.Result.Refused::new)
+        .orElse(result);
+  }
+
+  private String remedy(ClusterMap marked) {
+    if (!mayReshape) {
+      return "the store can shrink after 'ninebark upgrade finish'";
+    }
+    return awaitsDisks(marked)
+        ? "the codes can become narrower when the failed disks are replaced, drained or removed"
+        : "add a drive of the same device class first, or configure a narrower scheme";
+  }
+
+  /** Plans that draining disks stay, with the codes for all disks. */
+  public Relocation.Result cancelDrain(ClusterMap map, Collection<DiskId> disks) {
+    var result = Relocation.cancelDrain(map, disks);
+    if (!(result instanceof Relocation.Result.Planned(var kept))) {
+      return result;
+    }
+    // Groups that were created during the drain lack these disks.
+    return replan(map, map.next(kept.disks(), kept.groups(), kept.draining(), true, kept.failed()));
+  }
+
+  private Relocation.Result replan(ClusterMap before, ClusterMap changed) {
+    try {
+      var planned = mayReshape && !awaitsDisks(changed) ? plan(before, changed) : before;
+      return new Relocation.Result.Planned(planned.equals(before) ? changed : planned);
+    } catch (ConfigException impossible) {
+      return new Relocation.Result.Refused(Failures.describe(impossible));
+    }
+  }
+
+  /** Returns the store that a map leads to. */
+  public StoreShape shape(ClusterMap map) {
+    return new StoreShape(map, kind == Kind.SERVER ? config : ClusterPlan.attainable(map, config));
+  }
+
+  private ClusterMap choose(
+      ClusterMap before, ClusterMap changed, Set<String> names, NinebarkConfig demands)
+      throws ConfigException {
+    var undecided =
+        kind == Kind.SERVER
+            ? Optional.of(new ChosenCodes(Map.of(), false, true)).filter(_ -> mayReshape)
+            : Optional.of(
+                new ChosenCodes(
+                    Map.of(),
+                    config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed))));
+    return provide(
+        labelled(kind == Kind.SERVER && mayReshape ? reweighted(changed) : changed)
+            .withCodes(undecided),
+        names,
+        demands,
+        Optional.of(new ClassPlanner(before, demands)).filter(_ -> mayReshape));
+  }
+
+  private ClusterMap labelled(ClusterMap map) throws ConfigException {
+    return map.withDisks(DeviceClasses.label(map.disks(), config));
+  }
+
+  /** Adds the codes and groups that classes lack. The epoch of the result has no meaning. */
+  private static ClusterMap provide(
+      ClusterMap map, Set<String> names, NinebarkConfig demands, Optional<ClassPlanner> before)
+      throws ConfigException {
+    var planner = new ClassPlanner(map, demands, before);
+    Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
+    var used = new ArrayList<StripeKind>();
+    for (var name : names) {
+      var storageClass = demands.classes().get(name);
+      var kinds = planner.kinds(name);
+      for (var stripes : List.of(kinds.upload(), kinds.longTerm())) {
+        var refusal = planner.refusal(storageClass, stripes);
+        if (refusal.isEmpty()) {
+          planner.addGroups(stripes);
+          used.add(stripes);
+        } else if (name.equals(StorageClasses.STANDARD)) {
+          throw new ConfigException(
+              "configuration of storage classes", List.of("classes.STANDARD: " + refusal.get()));
+        }
+      }
+      if (storageClass.scheme().isEmpty()) {
+        chosen.put(name, kinds.schemes());
+      }
+    }
+    // The group with the highest number is never removed, so it must not hold up a drain.
+    var last = planner.map().group(new GroupId(planner.map().nextGroupNumber() - 1)).orElseThrow();
+    if (before.isPresent()
+        && !map.draining().isEmpty()
+        && used.stream().noneMatch(one -> one.scheme().equals(last.scheme()))) {
+      planner.addGroups(used.getFirst(), 1);
+    }
+    return planner
+        .map()
+        .withCodes(
+            map.codes()
+                .map(
+                    codes ->
+                        new ChosenCodes(chosen, codes.keepsSpare(), codes.isOfSingleServer())));
+  }
+
+  /** Returns the planned map with the next epoch, or the earlier map if nothing else differs. */
+  private static ClusterMap following(ClusterMap before, ClusterMap planned) {
+    var next =
+        before
+            .next(
+                planned.disks(),
+                planned.groups(),
+                planned.draining(),
+                planned.balancing(),
+                planned.failed())
+            .withCodes(planned.codes());
+    return next.equals(before.withGroups(before.groups())) ? before : next;
+  }
+
+  /**
+   * Returns true if RS(6,2) cannot survive the loss of an AZ, however many disks the cluster had.
+   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte.
+   * Unequal machines keep their spare shard, because a further machine may be too small to matter.
+   */
+  private boolean needsSpare(ClusterMap map) {
+    if (kind == Kind.CONVERTED_CLUSTER && !map.keepsSpare()) {
+      return false;
+    }
+    var disks = map.remainingDisks();
+    long azs = disks.stream().map(DiskLocation::az).distinct().count();
+    if (azs <= THREE_AZS) {
+      return azs == THREE_AZS;
+    }
+    var planner = new ClassPlanner(map, config);
+    return (mayReshape && map.keepsSpare() && planner.capacity(Optional.empty()).isUnequal())
+        || (disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
+            && !planner.survivesAz(SchemeChoice.PREFERRED_UPLOAD));
+  }
+}

@@ -1,0 +1,158 @@
+package ninebark.deploy.setup.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.placement.Relocation;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Properties of plans. {@link PlannedStore} checks each step on the way. */
+class StorePlannerTest {
+  private static final List<String> SIZES = List.of("2", "4", "4", "8", "12", "20");
+
+  static IntStream seeds() {
+    return IntStream.range(0, Integer.getInteger("ninebark.histories", 12));
+  }
+
+  private static String sizes(RandomGenerator random, int count) {
+    return random
+        .ints(count, 0, SIZES.size())
+        .mapToObj(SIZES::get)
+        .collect(Collectors.joining(" "));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void unequal_drives_hold_nine_tenths_of_what_the_best_code_with_their_tolerance_could(int seed)
+      throws ConfigException {
+    var random = new SplittableRandom(seed);
+    var store =
+        new PlannedStore(
+            seed == 0 ? "2 4 4 8 12 20" : "2 20 " + sizes(random, random.nextInt(2, 11)));
+    assertThat(store.filledBytes()).as("%s", store).isGreaterThan(0.9 * store.bestBytes());
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void a_further_drive_lowers_neither_protection_nor_space_and_any_drive_can_leave(int seed)
+      throws ConfigException {
+    var random = new SplittableRandom(seed);
+    var store =
+        new PlannedStore(
+            seed % 2 == 0
+                ? "1 " + sizes(random, 3)
+                : String.join(" / ", "1 " + sizes(random, 1), sizes(random, 2), sizes(random, 2)));
+    for (int step = 1; step <= 6; step++) {
+      var before = store.toString();
+      var survived = store.tolerance();
+      double bytes = store.promisedBytes();
+      if (step % 3 == 0) {
+        store.drain(
+            List.of(store.map.disks().get(random.nextInt(store.map.disks().size())).disk()));
+      } else {
+        store.add(random.nextInt(4), sizes(random, 1));
+        var change = before + " became " + store;
+        assertThat(store.tolerance().drives()).as(change).isGreaterThanOrEqualTo(survived.drives());
+        assertThat(store.tolerance().azs().survived())
+            .as(change)
+            .isGreaterThanOrEqualTo(survived.azs().survived());
+        assertThat(store.promisedBytes()).as(change).isGreaterThanOrEqualTo(bytes);
+      }
+      assertThat(store.filledBytes()).as("%s", store).isGreaterThan(0.9 * store.promisedBytes());
+    }
+  }
+
+  @Test
+  void a_small_fifth_drive_adds_space_and_leaves_without_a_question() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8");
+    store.add(0, "1");
+    assertThat(store.code()).hasToString("RS(2,2)");
+    assertThat(store.filledBytes()).isGreaterThan(16.0 * PlannedStore.TB);
+    store.finish(
+        PlannedStore.planned(
+            store.planner.drain(
+                store.map, List.of(store.map.disks().getLast().disk()), GroupBytes.NONE, false)));
+  }
+
+  @Test
+  void eight_drives_become_four_if_the_data_fits_and_the_owner_agrees() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8 8 8");
+    var half = store.map.disks().stream().limit(4).map(DiskLocation::disk).toList();
+    var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB));
+    var upgrading = new StorePlanner(store.planner.config(), StorePlanner.Kind.SERVER, false);
+    assertThat(store.planner.drain(store.map, half, much, true).toString())
+        .contains("add drives, or delete 55");
+    assertThat(store.planner.drain(store.map, half, GroupBytes.NONE, false).toString())
+        .contains("any 3 drives", "any 2 drives", "--accept-less-protection");
+    assertThat(upgrading.drain(store.map, half, GroupBytes.NONE, true).toString())
+        .contains("upgrade finish");
+    store.drain(half);
+    assertThat(store.code()).hasToString("RS(2,2)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "4 4 4 4 / 4 4 4 4 / 4 4 4 4",
+        "4 4 4 4 / 8 8 / 2 20",
+        "8 8 / 8 / 8",
+        "8 8 8 / 8 / 8 / 8"
+      })
+  void machines_leave_until_one_is_left(String layout) throws ConfigException {
+    var store = new PlannedStore(layout);
+    for (int machine = store.map.domains().azs().size() - 1; machine > 0; machine--) {
+      assertThat(store.tolerance().azs().survived()).isPositive();
+      store.drain(store.disksOf(machine));
+    }
+    assertThat(store.tolerance().drives()).isPositive();
+  }
+
+  @Test
+  void a_server_that_is_given_larger_drives_in_place_uses_them_after_a_restart()
+      throws ConfigException {
+    var store = new PlannedStore("2 2 2 2 2 2 2 2");
+    var disks = new ArrayList<>(store.map.disks());
+    for (int at = 0; at < 6; at++) {
+      disks.set(
+          at,
+          disks
+              .get(at)
+              .withDrive(
+                  new Drive("", "", "", "new-" + at, DeviceClass.HDD, 20 * PlannedStore.TB)));
+    }
+    store.map = store.map.withDisks(disks);
+    store.finish(store.planner.plan(store.map));
+    assertThat(store.filledBytes()).isGreaterThan(0.9 * store.bestBytes());
+  }
+
+  @Test
+  void a_second_folder_of_a_drive_can_join_separate_drives() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8 8 8");
+    var drive = store.map.disks().getFirst().drive();
+    var folder =
+        new DiskLocation(new DiskId(new UUID(1, 1)), "m0", "m0", "m0", drive.capacityBytes())
+            .withDeviceClass(Optional.of("hdd"))
+            .withDrive(drive);
+    store.finish(
+        store.planner.plan(
+            store.map, PlannedStore.planned(Relocation.add(store.map, List.of(folder)))));
+    assertThat(store.tolerance().drives()).isEqualTo(3);
+  }
+}
