@@ -36,7 +36,7 @@ final class DiskHealth {
   private static final int HEDGE_BURST = 96;
 
   /** A request is late when it has taken this many times as long as those of other drives. */
-  private static final int SLOW_FACTOR = 8;
+  private static final int SLOW_FACTOR = 6;
 
   /**
    * The shortest time after which a request is late is this many times as long for a spinning
@@ -73,6 +73,12 @@ final class DiskHealth {
   private double readNanos;
 
   private double deviationNanos;
+
+  /**
+   * An estimate that moves by a small step with each read. Unlike the mean, one slow machine of
+   * three hardly raises it.
+   */
+  private double medianReadNanos = 20_000_000;
 
   /**
    * The beginning of the newest read that has ended. Guarded by this, as are the fields beside it.
@@ -197,7 +203,12 @@ final class DiskHealth {
 
   /** Compares a pending read with the usual read. */
   void watchRead(Request read) {
-    watch(read, this::hedgeDelayNanos);
+    watch(read, this::usualReadNanos);
+  }
+
+  /** Reads differ more than the shards of one write do, so they get twice the median. */
+  private synchronized long usualReadNanos() {
+    return (long) (2 * medianReadNanos);
   }
 
   /** Follows a request on a thread of its own, because its caller may go on without it. */
@@ -236,7 +247,7 @@ final class DiskHealth {
       return;
     }
     for (var drive :
-        outliers.reportLate(request.disk, allowed, now, current.domains(), this::isOnline)) {
+        outliers.reportLate(request.disk, least, now, current.domains(), this::isOnline)) {
       exclusionCount.incrementAndGet();
       LOG.warn(
           "drive {} is avoided for a while: a request has waited {} ms, while other drives took {} ms",
@@ -266,6 +277,8 @@ final class DiskHealth {
 
   private synchronized void smooth(long beganNanos) {
     long nanos = System.nanoTime() - beganNanos;
+    medianReadNanos =
+        Math.max(1, nanos > medianReadNanos ? medianReadNanos * 1.05 : medianReadNanos / 1.05);
     if (beganNanos - newestReadNanos > 0) {
       newestReadNanos = beganNanos;
     } else if (nanos > SLOW_FACTOR * hedgeDelayNanos()) {

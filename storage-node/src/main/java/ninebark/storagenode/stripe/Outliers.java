@@ -79,7 +79,7 @@ final class Outliers {
   /**
    * Notes that a request is late. It is called repeatedly for as long as the request is pending.
    *
-   * @param lateAfterNanos the time that the request was allowed
+   * @param lateAfterNanos the shortest time after which a request to this drive is late
    * @return the drives that this call has excluded
    */
   synchronized List<PhysicalDrive> reportLate(
