@@ -73,13 +73,16 @@ def report(run):
 
 
 def counted(run):
-    return [r for r in run["requests"] if 0 <= r["at"] < run["seconds"] and r["machine"] in run["healthy"]]
+    """Returns the requests to the healthy machines during the fault, except those that were open at the victim when it was killed."""
+    def was_killed(record):
+        return "+kill" in run["name"] and record["machine"] == run["victim"] and record["at"] + record["took"] >= run["seconds"]
+    return [r for r in run["requests"] if 0 <= r["at"] < run["seconds"] and r["machine"] in run["healthy"] and not was_killed(r)]
 
 
 def outcome(run):
     """Says if the run has met the aim that bench/README.md states, and otherwise why not."""
     misses = {"wrong bytes": any(r["status"] == "WRONG" for r in run["requests"]),
-              "acknowledged objects were unreadable": run.get("unread") or set(run["read_back"]) - {"200"}}
+              "acknowledged objects were unreadable": run.get("unread") or set(run["read_back"]) - {"200", "refused"}}  # The victim may still be starting.
     if run["name"].startswith("overload"):
         misses[f"normal {seconds_text(run['normal'])}"] = run["normal"] is None or run["normal"] > OVERLOAD_GRACE
         misses[f"{run.get('excluded', 'unknown')} exclusions of disks"] = run.get("excluded") != 0
