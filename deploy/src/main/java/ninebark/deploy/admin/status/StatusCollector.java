@@ -157,6 +157,13 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private record IndexState(
       Replicas replicas, Optional<Query.Count> garbage, Optional<Reencoding> dailyReencoding) {}
 
+  /** The state of the copies outside the store, and of a restore from them. It needs the index. */
+  private record Copies(
+      Optional<BackupStatus> backup,
+      List<TierStatus> tiers,
+      StatusSnapshot.Recovery recovery,
+      List<SiteStatus> sites) {}
+
   private final Sources sources;
   private final InstantSource clock;
   private final GaugeTable disks;
@@ -168,8 +175,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   private final Growth growth = new Growth();
   private final DiskRestorations restorations = new DiskRestorations();
   private final BackgroundLoop loop;
-  private final RecentResult<StatusSnapshot.Recovery> recovery =
-      new RecentResult<>(Duration.ZERO, this::readRecovery);
+  private final RecentResult<Copies> copies = new RecentResult<>(Duration.ZERO, this::readCopies);
   private final RecentResult<KeyStatus> keys;
   private volatile IndexState index;
   private volatile List<String> migrating = List.of();
@@ -484,7 +490,14 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         trouble());
   }
 
+  private Copies readCopies() {
+    return new Copies(
+        sources.backup().get(), sources.tiers().get(), readRecovery(), sources.sites().get());
+  }
+
   private StatusSnapshot.Trouble trouble() {
+    // Only the first status after a start has no earlier result to fall back on.
+    var known = copies.get(INTERVAL).orElseGet(this::readCopies);
     return new StatusSnapshot.Trouble(
         sources.requestFailures().get(),
         sources.index().fullReason(),
@@ -499,10 +512,10 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.refused().get(),
         migrating,
         sources.partitions().get(),
-        sources.backup().get(),
-        sources.tiers().get(),
-        recovery.get(INTERVAL).orElse(lastRecovery),
-        sources.sites().get(),
+        known.backup,
+        known.tiers,
+        known.recovery,
+        known.sites,
         sources.failedCommands().newest(),
         sources.workers().statuses());
   }
