@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.ProbeDelay.Reading;
 
 /**
  * Evaluates the members of one Raft group by comparing them. A member is <em>impaired</em> only if
@@ -23,6 +24,9 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
 
   private static final int OUTLIER_FACTOR = 5;
 
+  /** The sums alone would exaggerate a small difference near the grace time. */
+  private static final int MEAN_FACTOR = 3;
+
   /** Below this free space, a replica leaves the entries to a majority that has more. */
   private static final long LOW_BYTES = IndexFolder.RESERVE_BYTES / 2;
 
@@ -34,15 +38,15 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
    *
    * @param process changes with each start, so that the delays of a downtime do not count
    *     afterwards
-   * @param driveMillis the {@link ProbeDelay} of its index drive
-   * @param linkMillis the same for its links, by the process at their other end
+   * @param drive the {@link ProbeDelay} of its index drive
+   * @param links the same for its links, by the process at their other end
    * @param staysAway true if it would rather not lead
    */
   record Server(
       String process,
-      long driveMillis,
+      Reading drive,
       long freeBytes,
-      Map<String, Long> linkMillis,
+      Map<String, Reading> links,
       boolean staysAway) {}
 
   enum Impairment {
@@ -71,22 +75,23 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
       case SPACE ->
           suspect.freeBytes <= IndexFolder.RESERVE_BYTES
               && witness.freeBytes > IndexFolder.RESERVE_BYTES;
-      case DRIVE -> isOutlier(suspect.driveMillis, witness.driveMillis);
+      case DRIVE -> isOutlier(suspect.drive, witness.drive);
       case LINK -> {
-        long delay = witness.linkMillis.getOrDefault(suspect.process, 0L);
+        var delay = witness.links.getOrDefault(suspect.process, Reading.NONE);
         yield isMajority(
             other ->
                 isOutlier(
                     delay,
                     other.process.equals(witness.process)
-                        ? 0
-                        : witness.linkMillis.getOrDefault(other.process, delay)));
+                        ? Reading.NONE
+                        : witness.links.getOrDefault(other.process, delay)));
       }
     };
   }
 
-  private static boolean isOutlier(long millis, long ofPeer) {
-    return millis >= Math.max(MIN_DELAY_MILLIS, OUTLIER_FACTOR * ofPeer);
+  private static boolean isOutlier(Reading delay, Reading ofPeer) {
+    return delay.sumMillis() >= Math.max(MIN_DELAY_MILLIS, OUTLIER_FACTOR * ofPeer.sumMillis())
+        && delay.meanMillis() >= MEAN_FACTOR * ofPeer.meanMillis();
   }
 
   private boolean isMajority(Predicate<Server> condition) {

@@ -199,12 +199,12 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private GroupHealth.Server report() {
     long now = System.nanoTime();
-    var delays = new HashMap<String, Long>();
+    var delays = new HashMap<String, ProbeDelay.Reading>();
     for (var link : links.values()) {
-      link.report.ifPresent(other -> delays.put(other.process(), link.delay.millis(now)));
+      link.report.ifPresent(other -> delays.put(other.process(), link.delay.read(now)));
     }
     return new GroupHealth.Server(
-        process, drive.millis(now), freeBytes, delays, staysAway().isPresent());
+        process, drive.read(now), freeBytes, delays, staysAway().isPresent());
   }
 
   /** Answers a probe of one of this server's replicas. */

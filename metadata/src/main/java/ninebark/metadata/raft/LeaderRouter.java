@@ -131,6 +131,7 @@ final class LeaderRouter implements AutoCloseable {
     var probes = new HashMap<String, CompletableFuture<Optional<ProbeReply>>>();
     pause();
     while (keepsWatching()) {
+      var whenProbed = route.get();
       if (needsProbes()) {
         var all = new TreeSet<>(addresses.get().toList());
         all.add(route.get().leader());
@@ -152,6 +153,10 @@ final class LeaderRouter implements AutoCloseable {
       }
       var before = route.get();
       var next = search.next(before, answers);
+      if (!before.equals(whenProbed) && next.relay().isEmpty()) {
+        // A redirect may be newer than these answers.
+        continue;
+      }
       if (!next.equals(before)) {
         route.set(next);
       }

@@ -20,11 +20,22 @@ final class ProbeDelay {
   /** The most that a finished wait adds, so that a long outage fades as fast as a short one. */
   private static final long MAX_WAIT_NANOS = Duration.ofSeconds(2).toNanos();
 
+  private static final int MEAN_PROBES = 8;
+
   private boolean isRunning;
+  private long meanNanos;
   private OptionalLong waitingSince = OptionalLong.empty();
   private long sumNanos;
   private long answerNanos;
   private boolean wasPrompt;
+
+  /**
+   * @param sumMillis the faded sum of the waits beyond the grace time
+   * @param meanMillis the mean of the last waits, or the present wait if that is longer
+   */
+  record Reading(long sumMillis, long meanMillis) {
+    static final Reading NONE = new Reading(0, 0);
+  }
 
   /** Begins a probe; returns false if the previous probe is still running. */
   synchronized boolean begin(long now) {
@@ -44,6 +55,7 @@ final class ProbeDelay {
   synchronized void succeed(long now) {
     wasPrompt = waited(now) < PROMPT_NANOS;
     sumNanos = faded(now) + Math.clamp(waited(now) - GRACE_NANOS, 0, MAX_WAIT_NANOS);
+    meanNanos += (Math.min(waited(now), MAX_WAIT_NANOS) - meanNanos) / MEAN_PROBES;
     answerNanos = now;
     waitingSince = OptionalLong.empty();
     isRunning = false;
@@ -52,6 +64,7 @@ final class ProbeDelay {
   /** Forgets the finished waits. */
   synchronized void reset() {
     sumNanos = 0;
+    meanNanos = 0;
   }
 
   /** Returns true if the last probe was answered soon, and the present one is not late. */
@@ -59,8 +72,10 @@ final class ProbeDelay {
     return wasPrompt && waited(now) < PROMPT_NANOS;
   }
 
-  synchronized long millis(long now) {
-    return TimeUnit.NANOSECONDS.toMillis(faded(now) + Math.max(0, waited(now) - GRACE_NANOS));
+  synchronized Reading read(long now) {
+    return new Reading(
+        TimeUnit.NANOSECONDS.toMillis(faded(now) + Math.max(0, waited(now) - GRACE_NANOS)),
+        TimeUnit.NANOSECONDS.toMillis(Math.max(meanNanos, waited(now))));
   }
 
   private long waited(long now) {

@@ -23,6 +23,7 @@ final class RouteSearch {
   }
 
   private Optional<String> leader = Optional.empty();
+  private long term;
   private int silentRounds;
   private int steadyRounds;
 
@@ -37,15 +38,18 @@ final class RouteSearch {
    * @param answers by the address of each replica that has answered; empty for release 0.2.0
    */
   Route next(Route route, Map<String, Optional<ProbeReply>> answers) {
-    var named =
+    var newest =
         answers.values().stream()
             .flatMap(Optional::stream)
-            .filter(reply -> reply.leader().isPresent())
-            .max(Comparator.comparingLong(ProbeReply::term))
-            .flatMap(ProbeReply::leader);
-    if (named.isEmpty()) {
+            .filter(reply -> reply.leader().isPresent() && reply.term() >= term)
+            .max(Comparator.comparingLong(ProbeReply::term));
+    var named = newest.flatMap(ProbeReply::leader);
+    // Release 0.2.0 names no leader here, so it may lead unnoticed. Otherwise it redirects.
+    boolean mayBeRight = answers.containsKey(route.leader) && answers.get(route.leader).isEmpty();
+    if (named.isEmpty() || (mayBeRight && !named.get().equals(route.leader))) {
       return route;
     }
+    term = newest.orElseThrow().term();
     if (!named.equals(leader)) {
       leader = named;
       silentRounds = 0;

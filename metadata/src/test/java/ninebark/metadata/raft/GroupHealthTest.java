@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.ProbeDelay.Reading;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,16 +24,20 @@ class GroupHealthTest {
     var servers = new TreeMap<String, GroupHealth.Server>();
     var ids = List.of("a", "b", "c");
     for (int at = 0; at < ids.size(); at++) {
-      var delays = new HashMap<String, Long>();
+      var delays = new HashMap<String, Reading>();
       for (int to = 0; to < ids.size(); to++) {
-        delays.put(ids.get(to), number(links.split(" ", -1)[at].replace('/', ' '), to));
+        delays.put(ids.get(to), hang(links.split(" ", -1)[at].replace('/', ' '), to));
       }
       servers.put(
           ids.get(at),
           new GroupHealth.Server(
-              ids.get(at), number(drives, at), number(freeMiB, at) << 20, delays, false));
+              ids.get(at), hang(drives, at), number(freeMiB, at) << 20, delays, false));
     }
     return new GroupHealth(ids.size(), servers, Set.of(current.split(" ", -1)));
+  }
+
+  private static Reading hang(String words, int position) {
+    return new Reading(number(words, position), number(words, position));
   }
 
   private static long number(String words, int position) {
@@ -84,13 +90,22 @@ class GroupHealthTest {
 
   @ParameterizedTest
   @CsvSource({
-    "a spinning drive, 30, 1, false",
-    "rare losses, 250, 20, false",
-    "frequent losses, 250, 4, true",
-    "a slow drive, 250, 1, true"
+    "a spinning drive, 30, 1, 1, false",
+    "rare losses, 250, 20, 1, false",
+    "frequent losses, 250, 4, 1, true",
+    "a slow drive, 250, 1, 30, true",
+    "busy drives, 100, 1, 50, false"
   })
-  void delays_add_up_only_if_they_are_frequent(
-      String name, long millis, int period, boolean isImpaired) {
+  void delays_count_only_if_they_are_frequent_and_far_above_those_of_the_peers(
+      String name, long millis, int period, long peerMillis, boolean isImpaired) {
+    var servers =
+        Map.of("a", probed(millis, period), "b", probed(peerMillis, 1), "c", probed(peerMillis, 1));
+    assertThat(new GroupHealth(3, servers, servers.keySet()).impairment("a").isPresent())
+        .as(name)
+        .isEqualTo(isImpaired);
+  }
+
+  private static GroupHealth.Server probed(long millis, int period) {
     var delay = new ProbeDelay();
     long now = 0;
     for (int probe = 1; probe <= 100; probe++) {
@@ -99,8 +114,7 @@ class GroupHealthTest {
       now += (probe % period == 0 ? millis : 1) * MILLI;
       delay.succeed(now);
     }
-    var health = health(delay.millis(now) + " 0 0", "999 999 999", "0/0/0 0/0/0 0/0/0", "a b c");
-    assertThat(health.impairment("a").isPresent()).as(name).isEqualTo(isImpaired);
+    return new GroupHealth.Server("", delay.read(now), Long.MAX_VALUE, Map.of(), false);
   }
 
   @Test

@@ -12,7 +12,7 @@ class RouteSearchTest {
   private Route route = Route.to("a");
 
   private static Optional<ProbeReply> names(String leader, long term, boolean reachesIt) {
-    var server = new GroupHealth.Server("", 0, 0, Map.of(), false);
+    var server = new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false);
     return Optional.of(new ProbeReply(term, Optional.of(leader), reachesIt, server));
   }
 
@@ -37,6 +37,7 @@ class RouteSearchTest {
   void the_leader_of_the_latest_term_counts() {
     assertThat(after(1, Map.of("a", names("a", 1, false), "b", names("b", 2, false))))
         .isEqualTo(Route.to("b"));
+    assertThat(after(1, Map.of("a", names("a", 1, false)))).isEqualTo(Route.to("b"));
   }
 
   @Test
@@ -45,5 +46,11 @@ class RouteSearchTest {
         .isEqualTo(Route.to("a"));
     assertThat(after(5, Map.of("b", Optional.empty(), "c", names("b", 2, true))))
         .isEqualTo(Route.to("b"));
+  }
+
+  @Test
+  void an_outdated_replica_draws_no_client_away_from_release_020() {
+    assertThat(after(5, Map.of("a", Optional.empty(), "b", names("b", 1, false))))
+        .isEqualTo(Route.to("a"));
   }
 }
