@@ -3,6 +3,8 @@ package ninebark.metadata.recovery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +12,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
@@ -89,8 +92,17 @@ final class StripeRelocation {
     var known = snapshotMap.groups().stream().map(PlacementGroup::id).collect(Collectors.toSet());
     var disks = new LinkedHashSet<>(snapshotMap.disks());
     var groups = new ArrayList<>(snapshotMap.groups());
-    for (var group : derived.groups()) {
-      if (!known.contains(group.id()) && locations.keySet().containsAll(group.disks())) {
+    for (var partial : derived.groups()) {
+      var group =
+          partial.id().value() < snapshotMap.nextGroupNumber()
+              ? partial
+              : completed(partial, snapshotMap, locations);
+      long diskCount =
+          group.disks().stream()
+              .filter(disk -> locations.containsKey(disk) || snapshotMap.location(disk).isPresent())
+              .distinct()
+              .count();
+      if (!known.contains(group.id()) && diskCount == group.scheme().n()) {
         groups.add(group);
         group.disks().stream()
             .filter(disk -> snapshotMap.location(disk).isEmpty())
@@ -108,7 +120,7 @@ final class StripeRelocation {
             snapshotMap.draining(),
             snapshotMap.balancing(),
             snapshotMap.failed());
-    var refusal = ClusterMapChange.refusal(snapshotMap, extended);
+    var refusal = ClusterMapChange.refusalOfRecovered(snapshotMap, extended);
     if (refusal.isPresent()) {
       LOG.warn("groups created after the snapshot of the index cannot be added: {}", refusal.get());
       return snapshotMap;
@@ -117,6 +129,34 @@ final class StripeRelocation {
             instanceof Reply.PublishClusterMap.Published
         ? extended
         : snapshotMap;
+  }
+
+  /**
+   * Gives other disks the positions of which no shard was found, because their drive is missing or
+   * the stripes are short. Repair then fills these positions.
+   */
+  private static PlacementGroup completed(
+      PlacementGroup partial, ClusterMap snapshotMap, Map<DiskId, DiskLocation> found) {
+    var group = partial;
+    for (int shard = 0; shard < partial.disks().size(); shard++) {
+      if (!found.containsKey(partial.disks().get(shard))) {
+        var members = group.disks();
+        var azs =
+            members.stream()
+                .flatMap(disk -> snapshotMap.location(disk).stream())
+                .map(DiskLocation::az)
+                .toList();
+        var free =
+            Stream.concat(
+                    snapshotMap.disks().stream(),
+                    found.values().stream()
+                        .filter(disk -> snapshotMap.location(disk.disk()).isEmpty()))
+                .filter(disk -> !members.contains(disk.disk()) && !disk.isRetiring())
+                .min(Comparator.comparingInt(disk -> Collections.frequency(azs, disk.az())));
+        group = free.isPresent() ? group.withReplacement(shard, free.get().disk()) : group;
+      }
+    }
+    return group;
   }
 
   /**

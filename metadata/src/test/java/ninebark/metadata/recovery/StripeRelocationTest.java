@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -154,5 +155,21 @@ class StripeRelocationTest {
     var copy = WAS.withStripe(new GroupId(0), new StripeId(5, 77));
     var _ = relocate(map(1, 4), stripe(copy, 0, 1, 2, 3), stripe(STAYS, 0, 1));
     assertThat(content()).isEqualTo(new Content.Striped(List.of(copy, STAYS)));
+  }
+
+  @Test
+  void groups_of_a_drain_are_added_although_they_are_weaker_or_lack_a_drive() throws Exception {
+    var snapshot = map(1, 12);
+    index.submit(new Command.PublishClusterMap(snapshot));
+    var inTwoAzs = Stream.of(0, 4, 8, 1).map(at -> snapshot.disks().get(at).disk()).toList();
+    var weak = new PlacementGroup(new GroupId(3), SCHEME, inTwoAzs);
+    var partial =
+        new PlacementGroup(
+            new GroupId(4),
+            Scheme.rs(1, 1),
+            List.of(inTwoAzs.getFirst(), new DiskId(new UUID(0, 1))));
+    var map = relocation.addGroups(snapshot, snapshot.withGroups(List.of(weak, partial)));
+    assertThat(map.groups()).hasSize(5).contains(weak);
+    assertThat(map.group(partial.id()).orElseThrow().missing().unverified()).containsOnlyKeys(1);
   }
 }

@@ -36,6 +36,11 @@ public final class ClusterMapChange {
 
   /** Returns the reason why {@code after} may not follow {@code before}; empty if it may. */
   public static Optional<String> refusal(ClusterMap before, ClusterMap after) {
+    return refusalOfRecovered(before, after).or(() -> checkNewGroups(before, after));
+  }
+
+  /** Returns the same for a map whose new groups hold data already, however little they survive. */
+  public static Optional<String> refusalOfRecovered(ClusterMap before, ClusterMap after) {
     if (!before.cluster().equals(after.cluster())) {
       return Optional.of(
           "it belongs to cluster " + after.cluster() + ", expected " + before.cluster());
@@ -45,8 +50,7 @@ public final class ClusterMapChange {
     }
     return checkDisks(before, after)
         .or(() -> checkGroups(before, after))
-        .or(() -> checkMoves(before, after))
-        .or(() -> checkNewGroups(before, after));
+        .or(() -> checkMoves(before, after));
   }
 
   private static Optional<String> checkDisks(ClusterMap before, ClusterMap after) {
