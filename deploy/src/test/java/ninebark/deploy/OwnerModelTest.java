@@ -17,6 +17,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.file.Hardware;
+import ninebark.storagenode.fixture.Waiting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,6 +83,9 @@ class OwnerModelTest {
     }
     start();
     upload();
+    // A drain is refused until the ledger of the new store is complete.
+    Waiting.awaitAsserted(
+        Owner.TIMEOUT, () -> assertThat(disk(1, "drain", drives.getFirst())).contains("Draining"));
   }
 
   private void play(Act act, RandomGenerator random) throws Exception {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import ninebark.erasure.Scheme;
 import ninebark.storagenode.record.Since;
 
 /**
@@ -122,6 +123,20 @@ public record ClusterMap(
   /** Returns true if groups should survive the loss of an AZ and one more disk. */
   public boolean keepsSpare() {
     return codes.filter(ChosenCodes::keepsSpare).isPresent();
+  }
+
+  /**
+   * Returns true if a single server with several drives has chosen more parity for all uploads than
+   * a scheme has, as after a cancelled drain.
+   */
+  public boolean isWeakerThanChosen(Scheme scheme) {
+    return codes.filter(ChosenCodes::isOfSingleServer).stream()
+                .flatMap(chosen -> chosen.byClass().values().stream())
+                .mapToInt(one -> one.upload().m())
+                .min()
+                .orElse(0)
+            > scheme.m()
+        && domains().drives().size() > 1;
   }
 
   /** Returns the number of groups with a moving position. */

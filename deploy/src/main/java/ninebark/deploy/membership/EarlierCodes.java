@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>The empty groups then leave the cluster map. Otherwise a wide code, such as that of the
  * sixteen folders on which a server begins, would keep small machines from replacing that server.
  *
- * <p>A single server does this only for codes that hold up a drain.
+ * <p>A single server does this only for codes that hold up a drain, or that are weaker than those
+ * of its uploads.
  *
  * <p>Threads: one of its own re-encodes, and another measures and opens groups; any may read the
  * result.
@@ -108,7 +109,10 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     }
     var inTheWay =
         unused.stream()
-            .filter(group -> !Collections.disjoint(map.draining(), group.disks()))
+            .filter(
+                group ->
+                    !Collections.disjoint(map.draining(), group.disks())
+                        || map.isWeakerThanChosen(group.scheme()))
             .map(PlacementGroup::scheme)
             .collect(Collectors.toSet());
     return unused.stream().filter(group -> inTheWay.contains(group.scheme())).toList();

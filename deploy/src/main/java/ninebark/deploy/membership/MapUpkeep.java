@@ -9,6 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.setup.config.ConfigException;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -26,6 +27,7 @@ import ninebark.storagenode.trust.ProcessRole;
  */
 public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(3);
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
 
   private final MapChanges changes;
   private final OwnDisks ownDisks;
@@ -35,6 +37,8 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
 
   /** The disks for which this process has chosen the codes last, and whether each drained. */
   private Map<DiskId, Boolean> plannedDisks = Map.of();
+
+  private Deadline nextRetry = Deadline.after(RETRY_INTERVAL);
 
   /** Calls {@link MapChanges#updateDisks} for this machine, and saves the result. */
   public interface OwnDisks {
@@ -79,13 +83,18 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
         now.disks().stream()
             .collect(
                 Collectors.toMap(DiskLocation::disk, disk -> now.draining().contains(disk.disk())));
-    if (now.draining().containsAll(now.failed()) && !disks.equals(plannedDisks)) {
+    // Narrower codes may have had no room, until the owner deletes objects.
+    boolean isRetryDue =
+        nextRetry.left().isZero()
+            && now.failed().stream().anyMatch(disk -> !now.groupsUsing(disk).isEmpty());
+    if (now.draining().containsAll(now.failed()) && (isRetryDue || !disks.equals(plannedDisks))) {
       try {
         changes.updateCodes();
       } catch (ConfigException unusable) {
         throw new IOException(unusable.getMessage(), unusable);
       }
       plannedDisks = disks;
+      nextRetry = Deadline.after(RETRY_INTERVAL);
     }
   }
 

@@ -236,7 +236,8 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
 
   /**
    * Finds the packs that have not yet followed a change of codes, which only the ledger knows.
-   * Other stripes are new uploads, or snapshots of the index, which are never re-encoded.
+   * Other stripes are new uploads, or snapshots of the index, which count only if their code is
+   * weaker than that of new uploads.
    */
   private void findEarlierSchemes() {
     var map = snapshot().map();
@@ -254,8 +255,16 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       } else if (Ledger.ifComplete(index).isPresent()) {
         earlierSchemes =
             index.query(new Query.ReadLedgerTotals()).groups().stream()
-                .filter(total -> total.memberBytes() > total.deletedBytes())
-                .flatMap(total -> map.group(total.group()).stream())
+                .flatMap(
+                    total ->
+                        map
+                            .group(total.group())
+                            .filter(
+                                group ->
+                                    total.memberBytes() > total.deletedBytes()
+                                        || (total.stripeCount() > 0
+                                            && map.isWeakerThanChosen(group.scheme())))
+                            .stream())
                 .map(PlacementGroup::scheme)
                 .filter(unused::contains)
                 .collect(Collectors.toSet());

@@ -5,9 +5,14 @@ import java.util.stream.Stream;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
 
-/** The data in each placement group, without parity. */
-public record GroupBytes(Map<GroupId, Long> byGroup) {
-  public static final GroupBytes NONE = new GroupBytes(Map.of());
+/**
+ * The data in each placement group, without parity.
+ *
+ * @param isKnown false while the ledger is being built
+ */
+public record GroupBytes(Map<GroupId, Long> byGroup, boolean isKnown) {
+  static final GroupBytes UNKNOWN = new GroupBytes(Map.of(), false);
+  static final GroupBytes NONE = new GroupBytes(Map.of(), true);
 
   long in(Stream<PlacementGroup> groups) {
     return groups.mapToLong(group -> byGroup.getOrDefault(group.id(), 0L)).sum();

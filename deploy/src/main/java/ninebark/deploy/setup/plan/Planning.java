@@ -3,6 +3,7 @@ package ninebark.deploy.setup.plan;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.Index;
@@ -26,7 +27,7 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
   /** Reads the totals of the ledger, at a cost that does not depend on the number of objects. */
   public GroupBytes stored() throws IOException {
     if (Ledger.ifComplete(index).isEmpty()) {
-      return GroupBytes.NONE;
+      return GroupBytes.UNKNOWN;
     }
     Map<GroupId, Long> bytes = new HashMap<>();
     for (var total : index.query(new Query.ReadLedgerTotals()).groups()) {
@@ -35,7 +36,7 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
           total.shardBytes() * total.dataShardCount() - total.deletedBytes(),
           Long::sum);
     }
-    return new GroupBytes(bytes);
+    return new GroupBytes(bytes, true);
   }
 
   /**
@@ -57,7 +58,11 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
     if (earlierBytes > 0 && shape.usableBytes() >= earlierBytes) {
       return planned;
     }
-    var shortage = shape.shortage(stored());
+    var stored = stored();
+    var shortage =
+        stored.isKnown() || changed.draining().isEmpty()
+            ? shape.shortage(stored)
+            : Optional.of("the index is still counting the stored data");
     shortage.ifPresent(reason -> LOG.warn("the codes stay as they are: {}", reason));
     return shortage.isEmpty() ? planned : planner.keepCodes(before, changed);
   }

@@ -76,14 +76,17 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
   }
 
   /**
-   * Returns the map that follows {@code before}. A cluster keeps its codes while it waits for
-   * failed disks, because new groups would be placed on those too.
+   * Returns the map that follows {@code before}. A store keeps its codes while it waits for failed
+   * disks, because new groups would be placed on those too.
    *
    * @param changed that map with further disks, or with other disks draining
    */
   public ClusterMap plan(ClusterMap before, ClusterMap changed) throws ConfigException {
     var names = config.classes().keySet();
     if (kind == Kind.SERVER) {
+      if (mayReshape && awaitsDisks(changed) && before.disks().equals(changed.disks())) {
+        return keepCodes(before, changed);
+      }
       try {
         return following(before, choose(before, changed, names, config));
       } catch (ConfigException impossible) {
@@ -190,14 +193,28 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
         instanceof Relocation.Result.Refused(var reason)) {
       return new Relocation.Result.Refused(reason + "; " + remedy(marked));
     }
+    if (!stored.isKnown() && !after.schemes().equals(shape(map).schemes())) {
+      return new Relocation.Result.Refused(
+          "the index is still counting the stored data, which may not fit into other codes; try again later");
+    }
     var before = shape(map);
+    // The codes that follow once the other failed disks are back need the same checks.
+    var end =
+        awaitsDisks(marked)
+                && replan(
+                        map,
+                        marked.next(map.disks(), map.groups(), draining, map.balancing(), Set.of()))
+                    instanceof Relocation.Result.Planned(var healed)
+            ? shape(healed)
+            : after;
     return after
         .lostClass(before)
-        .or(() -> after.shortage(stored))
+        .or(() -> end.shortage(stored))
         .or(
             () ->
                 after
                     .lostProtection(before)
+                    .or(() -> end.lostProtection(before))
                     .filter(_ -> !acceptsLessProtection || !mayReshape)
                     .map(
                         loss ->

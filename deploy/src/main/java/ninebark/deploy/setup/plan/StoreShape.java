@@ -141,12 +141,12 @@ public final class StoreShape {
       for (var age :
           List.<Function<ClassPlanner.Kinds, StripeKind>>of(
               ClassPlanner.Kinds::longTerm, ClassPlanner.Kinds::upload)) {
-        var was =
-            Optional.ofNullable(before.classes.get(name))
-                .map(age)
-                .flatMap(before.planner::tolerance);
+        var was = Optional.ofNullable(before.classes.get(name)).map(age).flatMap(before::tolerance);
         var now = planner.tolerance(age.apply(classes.get(name)));
-        if (was.isPresent() && now.isPresent() && isWeaker(now.get(), was.get(), before)) {
+        if (was.isPresent() && now.isEmpty()) {
+          return Optional.of("the remaining disks would be too few for the code of " + name);
+        }
+        if (was.isPresent() && isWeaker(now.get(), was.get(), before)) {
           return Optional.of(
               "%s would have less protection: now it %s, and afterwards it %s"
                   .formatted(name, describe(was.get()), describe(now.get())));
@@ -154,6 +154,17 @@ public final class StoreShape {
       }
     }
     return Optional.empty();
+  }
+
+  /** The existing groups count if the remaining disks are too few for new groups. */
+  private Optional<FaultTolerance> tolerance(StripeKind kind) {
+    return planner
+        .tolerance(kind)
+        .or(
+            () ->
+                Optional.of(map.groups(kind))
+                    .filter(groups -> !groups.isEmpty())
+                    .map(groups -> FaultTolerance.of(groups, map.domains())));
   }
 
   private int azCount() {

@@ -94,7 +94,10 @@ final class UnequalDrives {
                         .max(Comparator.comparingDouble(this::bytes))
                         .map(this::withUploadCode))
             .orElse(present);
-    return bytes(present.longTerm()) >= leastBytes && mayStay(present, best) ? present : best;
+    return bytes(present.longTerm()) >= leastBytes
+            && (mayStay(present, best) || nines.applyAsDouble(best) < nines.applyAsDouble(present))
+        ? present
+        : best;
   }
 
   /** Takes further parity that costs no space now, because the next start would take it. */

@@ -17,6 +17,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,7 +96,7 @@ class StorePlannerTest {
   void eight_drives_become_four_if_the_data_fits_and_the_owner_agrees() throws ConfigException {
     var store = new PlannedStore("8 8 8 8 8 8 8 8");
     var half = store.map.disks().stream().limit(4).map(DiskLocation::disk).toList();
-    var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB));
+    var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB), true);
     var upgrading = new StorePlanner(store.planner.config(), StorePlanner.Kind.SERVER, false);
     assertThat(store.planner.drain(store.map, half, much, true).toString())
         .contains("add drives, or delete 55");
@@ -103,6 +104,8 @@ class StorePlannerTest {
         .contains("any 3 drives", "any 2 drives", "--accept-less-protection");
     assertThat(upgrading.drain(store.map, half, GroupBytes.NONE, true).toString())
         .contains("upgrade finish");
+    assertThat(store.planner.drain(store.map, half, GroupBytes.UNKNOWN, true).toString())
+        .contains("still counting");
     store.drain(half);
     assertThat(store.code()).hasToString("RS(2,2)");
   }
@@ -154,5 +157,41 @@ class StorePlannerTest {
         store.planner.plan(
             store.map, PlannedStore.planned(Relocation.add(store.map, List.of(folder)))));
     assertThat(store.tolerance().drives()).isEqualTo(3);
+  }
+
+  @Test
+  void beside_a_failed_drive_neither_a_drain_nor_a_restart_lowers_the_parity_unasked()
+      throws ConfigException {
+    var store = new PlannedStore("20 20 20 20 20 20 20 20");
+    var dead = store.disksOf(0);
+    store.publish(PlannedStore.planned(FailedDisks.markFailed(store.map, dead)));
+    for (var disk : dead) {
+      assertThat(store.planner.plan(store.map)).isEqualTo(store.map);
+      assertThat(store.planner.drain(store.map, List.of(disk), GroupBytes.NONE, false).toString())
+          .contains("--accept-less-protection");
+      store.publish(
+          PlannedStore.planned(
+              store.planner.drain(store.map, List.of(disk), GroupBytes.NONE, true)));
+    }
+    assertThat(store.code()).hasToString("RS(3,3)");
+  }
+
+  @Test
+  void a_store_below_its_goal_gets_no_wider_code_with_fewer_nines() throws ConfigException {
+    var store = new PlannedStore("4 4 4");
+    store.add(0, "12");
+    assertThat(store.code()).hasToString("RS(1,2)");
+  }
+
+  @Test
+  void the_code_of_a_cancelled_drain_counts_as_weak() throws ConfigException {
+    var store = new PlannedStore("4 4 4");
+    store.publish(
+        PlannedStore.planned(
+            store.planner.drain(store.map, store.disksOf(0), GroupBytes.NONE, true)));
+    var narrow = store.code();
+    assertThat(store.map.isWeakerThanChosen(narrow)).isFalse();
+    store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, store.disksOf(0))));
+    assertThat(store.map.isWeakerThanChosen(narrow)).isTrue();
   }
 }
