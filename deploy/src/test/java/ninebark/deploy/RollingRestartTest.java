@@ -77,7 +77,7 @@ class RollingRestartTest {
       System.out.println("slowest request: " + Duration.ofNanos(slowestNanos.get()));
       // HAProxy has heard of each stop from the machine, and not from a refused connection.
       assertThat(Files.readAllLines(folder.resolve("proxy.log")))
-          .filteredOn(line -> line.contains("is DOWN"))
+          .filteredOn(line -> line.contains("Server ninebark/") && line.contains("is DOWN"))
           .hasSameSizeAs(NAMES)
           .allMatch(line -> line.contains("code: 503"));
       assertAnswersWithoutMajority(machines);

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import ninebark.deploy.admin.status.RecentResult;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.failure.Failures;
 
 /** Tests for health checks that a process can read, at most once a second. Threads: safe. */
@@ -19,13 +20,23 @@ final class ReadProbe {
   /** Longer than an election, during which a load balancer must not give up all machines. */
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
+  private static final Duration MAX_AGE = Duration.ofSeconds(15);
+
   private final RecentResult<Optional<String>> probe;
+  private volatile Deadline expiry = Deadline.after(Duration.ZERO);
 
   /**
    * @param request sends a request as a client would, and returns its problem
    */
   ReadProbe(Index index, Supplier<Optional<String>> request) {
-    probe = new RecentResult<>(INTERVAL, () -> read(index).or(request));
+    probe =
+        new RecentResult<>(
+            INTERVAL,
+            () -> {
+              var problem = read(index).or(request);
+              expiry = Deadline.after(MAX_AGE);
+              return problem;
+            });
   }
 
   private static Optional<String> read(Index index) {
@@ -37,10 +48,10 @@ final class ReadProbe {
     }
   }
 
-  /** Returns why reads fail. Only the first probe is awaited, because it has no predecessor. */
+  /** Returns why reads fail. A probe is awaited only if there is no recent result. */
   Optional<String> problem() {
     return probe
-        .get(WAIT)
+        .get(expiry.left().isZero() ? TIMEOUT : WAIT)
         .or(() -> probe.get(TIMEOUT))
         .filter(_ -> probe.runningTime().compareTo(TIMEOUT) < 0)
         .orElse(Optional.of("a read has not completed within " + TIMEOUT.toSeconds() + " s"));

@@ -45,6 +45,9 @@ public final class Store implements ServerProcess {
   /** Time for running requests if the index has failed; most of them cannot finish. */
   private static final Duration FAILED_DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
+  /** A stalled index must not delay the stop, and the lease expires by itself. */
+  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(1);
+
   private final NinebarkConfig config;
   private final OpenResources resources;
   private final StoreData data;
@@ -241,9 +244,9 @@ public final class Store implements ServerProcess {
     var notice =
         Deadline.after(Collections.min(List.of(admin.readiness.beginStopping(), drainTimeout)));
     s3.gateway.endKeepAlive();
-    admin.workers.releaseLease();
-    data.cluster().orElseThrow().resign();
     try {
+      var _ = Thread.startVirtualThread(admin.workers::releaseLease).join(RELEASE_TIMEOUT);
+      data.cluster().orElseThrow().resign();
       Thread.sleep(notice.left());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

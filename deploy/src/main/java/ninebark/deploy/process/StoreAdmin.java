@@ -247,10 +247,7 @@ final class StoreAdmin {
             .endpoints(workers.lifecycle));
     endpoints.putAll(
         StatusEndpoints.of(
-            s3.url(gateway.address()),
-            status,
-            () -> data.cluster().map(cluster -> cluster.links.all()).orElse(Links.NONE),
-            gateway.recentRequests()));
+            s3.url(gateway.address()), status, this::links, gateway.recentRequests()));
     endpoints.putAll(AccessEndpoints.of(gateway.explainer()));
     endpoints.putAll(new DenialEndpoints(data.folder.audit()).endpoints());
     endpoints.putAll(
@@ -392,6 +389,10 @@ final class StoreAdmin {
         meters);
   }
 
+  private Links links() {
+    return data.cluster().map(cluster -> cluster.links.all()).orElse(Links.NONE);
+  }
+
   private SlowParts slowParts() {
     return new SlowParts(
         workers.stripes.slowDisks(),
@@ -426,7 +427,10 @@ final class StoreAdmin {
             data.folder.root(),
             readiness::check,
             Optional.of(
-                () -> readiness.isStopping() ? readiness.check() : status.reasonsNotRedundant()),
+                () ->
+                    readiness.isStopping()
+                        ? readiness.check()
+                        : status.reasonsNotRedundant(this::links)),
             this::metrics,
             metricsToken),
         Optional.of(new AdminServer.ProtectedEndpoints(authorizer, endpoints, s3.audit)),

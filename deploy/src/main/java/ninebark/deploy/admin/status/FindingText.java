@@ -260,7 +260,7 @@ enum FindingText {
   REPLICA_IMPAIRED(
       Level.WARNING,
       "the index avoids its replica on {nas-2}, because {its index drive is slow or hangs}",
-      "stop no other machine; check the network of that machine, and the drive with its data folder"),
+      "check the network of that machine, and the drive with its data folder"),
   LINK_DOWN(
       Level.WARNING,
       "the link between {nas-1} and {nas-2} does not work, although both machines run",

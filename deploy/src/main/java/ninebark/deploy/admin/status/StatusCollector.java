@@ -419,7 +419,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
   }
 
   /** Returns why clients would notice the failure of some AZ now; nothing if any one may fail. */
-  public List<String> reasonsNotRedundant() {
+  public List<String> reasonsNotRedundant(Supplier<Links> survey) {
     var now = evaluate();
     if (now.snapshot().hasLocalDisks()) {
       return List.of("this server is the only one");
@@ -431,10 +431,12 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
                 az ->
                     "without %s, reads %s, and writes %s"
                         .formatted(az.az(), az.reads(), az.writes()));
-    var faults =
-        Stream.concat(
-            now.snapshot().dataFolders().gaps().stream(), slowParts(now.snapshot()).stream());
-    return Stream.concat(azFailures, faults.map(Finding::what)).toList();
+    var gaps = now.snapshot().dataFolders().gaps().stream().map(Finding::what);
+    var reasons = Stream.concat(azFailures, gaps).toList();
+    // Two machines without a link need the third for their majority.
+    return reasons.isEmpty()
+        ? survey.get().findings().stream().map(Finding::what).toList()
+        : reasons;
   }
 
   /** Returns the reason why the index or the keys cannot do without a disk yet. */

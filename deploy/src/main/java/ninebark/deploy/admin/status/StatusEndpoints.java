@@ -28,7 +28,7 @@ public final class StatusEndpoints {
             AdminAction.GET_STATUS,
             _ -> {
               var links = survey.get();
-              var now = collector.evaluate().withCauses(links.findings());
+              var now = collector.evaluate().with(links);
               return Response.json(StatusView.of(endpoint, now, links, collector.forecast(now)));
             }),
         REQUESTS,

@@ -68,17 +68,20 @@ record StatusEvaluation(
     return Collections.unmodifiableMap(kinds);
   }
 
-  /**
-   * Adds faults of running parts. They stand first in their level, and withdraw the note that any
-   * machine may fail.
-   */
+  /** Adds findings, which stand before the others of their level. */
   StatusEvaluation withCauses(List<Finding> causes) {
-    var note = FindingText.ANY_MACHINE_MAY_FAIL.with();
     var all =
         Stream.concat(causes.stream(), findings.stream())
-            .filter(finding -> causes.isEmpty() || !finding.equals(note))
             .sorted(Comparator.comparing(Finding::level).reversed());
     return new StatusEvaluation(snapshot, all.toList(), kinds, azs);
+  }
+
+  /** Adds the broken links, which withdraw the note that any machine may fail. */
+  StatusEvaluation with(Links links) {
+    var broken = links.findings();
+    var note = FindingText.ANY_MACHINE_MAY_FAIL.with();
+    var kept = findings.stream().filter(one -> broken.isEmpty() || !one.equals(note)).toList();
+    return new StatusEvaluation(snapshot, kept, kinds, azs).withCauses(broken);
   }
 
   Finding.Level health() {
