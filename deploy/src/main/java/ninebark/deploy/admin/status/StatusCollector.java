@@ -159,6 +159,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   /** The state of the copies outside the store, and of a restore from them. It needs the index. */
   private record Copies(
+      List<ChangeSender.Failure> unsent,
       Optional<BackupStatus> backup,
       List<TierStatus> tiers,
       StatusSnapshot.Recovery recovery,
@@ -494,7 +495,11 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
 
   private Copies readCopies() {
     return new Copies(
-        sources.backup().get(), sources.tiers().get(), readRecovery(), sources.sites().get());
+        sources.unsent().get(),
+        sources.backup().get(),
+        sources.tiers().get(),
+        readRecovery(),
+        sources.sites().get());
   }
 
   private StatusSnapshot.Trouble trouble() {
@@ -510,7 +515,7 @@ public final class StatusCollector implements Worker.Owner, AutoCloseable {
         sources.durability().get(),
         sources.auditFailure().get(),
         sources.uncopiedAudit().get(),
-        sources.unsent().get(),
+        known.unsent,
         sources.refused().get(),
         migrating,
         sources.partitions().get(),
