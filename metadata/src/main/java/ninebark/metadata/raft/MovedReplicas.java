@@ -87,7 +87,7 @@ public final class MovedReplicas implements AutoCloseable {
       var recorded = target.getPath().substring(1);
       var present = dns.newNameResolver(URI.create("dns:///" + locate(recorded)), arguments);
       return new NameResolver() {
-        /** By this name, the check of the certificate knows which replica to expect. */
+        // By this name, the check of the certificate knows which replica to expect.
         @Override
         public String getServiceAuthority() {
           return recorded;
