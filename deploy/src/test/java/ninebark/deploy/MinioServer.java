@@ -192,11 +192,12 @@ final class MinioServer implements AutoCloseable {
     assertThat(mc.waitFor()).as(printed).isZero();
   }
 
-  /** Adds an access key with the policy in the first code block of a page. */
+  /** Adds an access key with the policy in the first JSON block of a page. */
   void addKey(String id, String secret, Path page) throws IOException, InterruptedException {
     var policy =
         Files.writeString(
-            folder.resolve("policy.json"), Files.readString(page).split("```(json)?", -1)[1]);
+            folder.resolve("policy.json"),
+            Files.readString(page).split("```json", -1)[1].split("```", -1)[0]);
     mc(
         "admin",
         "user",
