@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.replicate.ReplicateCommand;
+import ninebark.deploy.admin.status.StatusCommand;
 import ninebark.gateway.client.ClientKey;
 import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
@@ -282,7 +283,7 @@ class ReplicationTest {
     source.deleteObject(
         r -> r.bucket(BUCKET).key("key").versionId(id).bypassGovernanceRetention(true));
     awaitEqual();
-    Await.await(TIMEOUT, () -> Main.run("status", "--admin", first.admin()) == 0);
+    Waiting.awaitAsserted(TIMEOUT, () -> assertThat(problems(first)).isEmpty());
 
     putUnreadable("secret");
     Await.await(
@@ -299,6 +300,23 @@ class ReplicationTest {
     Await.await(
         TIMEOUT, () -> replicate(first, "status").contains("1 version cannot be replicated"));
     assertThat(Main.run("status", "--admin", first.admin())).as("needs attention").isEqualTo(3);
+    assertThat(problems(first)).isNotEmpty();
+  }
+
+  /**
+   * Returns the findings that need attention. The cluster with the split index has only one
+   * replica, of which it rightly warns.
+   */
+  private static List<String> problems(TestStore at) {
+    var printed = CommandOutput.withExitCode(new StatusCommand(), List.of("--admin", at.admin()));
+    assertThat(printed).containsPattern("^(0 OK|3 WARNING):");
+    return printed
+        .lines()
+        .filter(
+            line ->
+                line.startsWith("WARNING ")
+                    && !line.contains("the replicas of the index are in only 1 AZ"))
+        .toList();
   }
 
   private static void retain(S3Client s3, Optional<Instant> until) {
