@@ -21,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -108,6 +109,8 @@ class RepeatedEntriesTest {
           .setIndex(index)
           .setStateMachineLogEntry(
               StateMachineLogEntryProto.newBuilder()
+                  // Ratis closes a replica that applies an entry without a client.
+                  .setClientId(ClientId.valueOf(new UUID(1, index)).toByteString())
                   .setLogData(ByteString.copyFrom(EntryFormat.encode(envelope, List.of()))))
           .build();
     }
