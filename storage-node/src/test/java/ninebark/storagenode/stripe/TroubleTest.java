@@ -22,7 +22,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ninebark.storagenode.CachedShard;
 import ninebark.storagenode.ChosenCodes;
@@ -382,18 +381,27 @@ class TroubleTest {
       cluster.map = cluster.map.withCodes(Optional.of(new ChosenCodes(Map.of(), false)));
       var bytes = TestCluster.random(12 << 20, 1);
       var extents = cluster.put(bytes);
-      var mostBytes = new AtomicLong();
+
       cluster.wrapper =
           disk ->
               new Intercepted(disk) {
                 @Override
                 void beforeRead() {
                   Pace.pause(Duration.ofMillis(100));
-                  mostBytes.accumulateAndGet(cluster.store.pieceBuffers.usedBytes(), Math::max);
                 }
               };
-      assertThat(cluster.get(extents, 0, bytes.length)).isEqualTo(bytes);
-      assertThat(mostBytes.get() / cluster.store.pieceBuffers.bufferBytes())
+      var read = ByteBuffer.allocate(bytes.length);
+      long mostBytes = 0;
+      try (var reader = cluster.store.read(extents, 0, bytes.length)) {
+        while (read.hasRemaining()) {
+          try (var piece = reader.next().orElseThrow()) {
+            mostBytes = Math.max(mostBytes, cluster.store.pieceBuffers.usedBytes());
+            read.put(piece.bytes());
+          }
+        }
+      }
+      assertThat(read.array()).isEqualTo(bytes);
+      assertThat(mostBytes / cluster.store.pieceBuffers.bufferBytes())
           .as("of 23 buffers")
           .isEqualTo(12);
     }
