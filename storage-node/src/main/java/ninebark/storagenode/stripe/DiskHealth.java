@@ -196,7 +196,10 @@ final class DiskHealth {
             all.stream().map(now.domains()::drive).toList());
   }
 
-  /** Compares a pending write with the other shards of its stripe, which took so long. */
+  /**
+   * Compares a pending write with the other shards of its stripe, the slowest of which took {@code
+   * peerNanos}.
+   */
   void watchWrite(Request write, long peerNanos) {
     watch(write, () -> peerNanos);
   }

@@ -24,9 +24,9 @@ import ninebark.storagenode.FailureDomains.PhysicalDrive;
  * lateness, while an occasional hiccup does not. Afterwards the drive is on probation: one late
  * request excludes it again, and for twice as long.
  *
- * <p>A slow link or a slow machine makes all its drives late, so a machine is excluded with three,
- * or with half, of its drives. Nothing is excluded while many drives are late or offline, because
- * then the store is busy, or this process itself is the sick one.
+ * <p>A slow link or a slow machine makes all its drives late, so the whole machine is excluded once
+ * three of its drives are, or two if it has at most four. Nothing is excluded while many drives are
+ * late or offline, because then the store is busy, or this process itself is the sick one.
  *
  * <p>Threads: safe for any number. Times are those of {@link System#nanoTime}.
  */

@@ -177,8 +177,9 @@ public final class PlannedStore {
   }
 
   /**
-   * Returns the most that one code with the same parity could hold on a single server. The largest
-   * j drives hold at most j shards of each stripe, so the others must have room for the rest.
+   * Returns the upper bound of the usable capacity, in bytes, of a single server with one erasure
+   * code that tolerates as many drive failures as the present code. The largest j drives hold at
+   * most j shards of each stripe, so the other drives must have room for the remaining shards.
    */
   double bestBytes() {
     var sizes = map.disks().stream().mapToDouble(PlannedStore::size).sorted().toArray();
