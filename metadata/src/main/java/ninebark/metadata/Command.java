@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.record.Since;
 
@@ -232,6 +235,17 @@ public sealed interface Command<R extends Reply> {
   @Since(CurrentClusterMap.DELTA_LEVEL)
   record ChangeClusterMap(UUID id, int part, boolean isLast, ClusterMapDelta delta)
       implements Root<Reply.PublishClusterMap> {}
+
+  /**
+   * Records in the cluster map that stripes lack shards. Uploads wait for this command, so it
+   * applies to the current map, whatever has changed since its sender read the map.
+   *
+   * @param groups the groups of the gaps as they were at {@code knownEpoch}, which spares the state
+   *     machine from reading the whole map
+   */
+  @Since(CurrentClusterMap.GAPS_LEVEL)
+  record ReportGaps(long knownEpoch, List<PlacementGroup> groups, Map<GroupId, Set<ShardSet>> gaps)
+      implements Root<Reply.Done> {}
 
   /**
    * Raises the GC watermark: later commands may not reference stripes created before it. It never

@@ -2,16 +2,22 @@ package ninebark.metadata;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import ninebark.erasure.ShardSet;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.placement.Verification;
 
 /**
  * The newest cluster map that this process knows, and the way to change it.
@@ -25,17 +31,20 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
   /** The first feature level at which the index stores changes of the map. */
   public static final int DELTA_LEVEL = 2;
 
+  /** The first feature level at which the index adds gaps to the map itself. */
+  public static final int GAPS_LEVEL = 3;
+
   /** The most disks, and the most groups, in one command. They take less than half of its limit. */
   private static final int MAX_PART_ENTRIES = 500;
 
-  /** Far more concurrent changes than occur in normal operation. */
-  private static final int ATTEMPTS = 10;
+  /** Background work changes the map in bursts, during which a distant process loses each race. */
+  private static final int ATTEMPTS = 100;
 
   private final Index index;
   private volatile ClusterMap newest;
 
-  /** Once true, it stays true, because the feature level never falls. */
-  private volatile boolean hasDeltas;
+  /** A lower bound, because the feature level never falls. */
+  private volatile long knownLevel;
 
   public CurrentClusterMap(Index index, ClusterMap first) {
     this.index = index;
@@ -50,7 +59,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
   public ClusterMap refresh() throws IOException {
     var known = newest;
     var changes =
-        hasDeltas()
+        hasLevel(DELTA_LEVEL)
             ? index.query(new Query.ListClusterMapChanges(known.epoch()))
             : Optional.<List<ClusterMapDelta>>empty();
     if (changes.isPresent()) {
@@ -61,11 +70,13 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
     return newest;
   }
 
-  private boolean hasDeltas() throws IOException {
-    if (!hasDeltas && index.query(new Query.ReadFeatureLevel()) >= DELTA_LEVEL) {
-      hasDeltas = true;
+  private boolean hasLevel(int level) throws IOException {
+    if (knownLevel >= level) {
+      return true;
     }
-    return hasDeltas;
+    long current = index.query(new Query.ReadFeatureLevel());
+    knownLevel = current;
+    return current >= level;
   }
 
   /**
@@ -80,7 +91,7 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
 
   private Reply.PublishClusterMap publish(Optional<ClusterMap> before, ClusterMap after)
       throws IOException {
-    if (!hasDeltas()) {
+    if (!hasLevel(DELTA_LEVEL)) {
       return index.submit(new Command.PublishClusterMap(after));
     }
     var parts = ClusterMapDelta.between(before, after).split(MAX_PART_ENTRIES);
@@ -92,6 +103,28 @@ public final class CurrentClusterMap implements Supplier<ClusterMap> {
         return reply;
       }
     }
+  }
+
+  /** Records that stripes lack these sets of shards. Groups that no longer exist are ignored. */
+  public void reportGaps(Map<GroupId, Set<ShardSet>> gaps) throws IOException {
+    if (!hasLevel(GAPS_LEVEL)) {
+      change(
+          current ->
+              Verification.reportGaps(current, gaps)
+                  .<Relocation.Result>map(Relocation.Result.Planned::new)
+                  .orElseGet(
+                      () -> new Relocation.Result.Refused("the cluster map has no such groups")));
+      return;
+    }
+    var known =
+        gaps.keySet().stream().allMatch(id -> newest.group(id).isPresent()) ? newest : refresh();
+    var groups = known.groups().stream().filter(group -> gaps.containsKey(group.id()));
+    for (var part : groups.gather(Gatherers.windowFixed(MAX_PART_ENTRIES)).toList()) {
+      var ofPart =
+          part.stream().map(PlacementGroup::id).collect(Collectors.toMap(id -> id, gaps::get));
+      var _ = index.submit(new Command.ReportGaps(known.epoch(), part, ofPart));
+    }
+    refresh();
   }
 
   /** A search for data in placement groups. */

@@ -27,17 +27,21 @@ import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CurrentClusterMapTest {
   private final MemoryIndex rows = MemoryIndex.atLevel(1);
   private final List<Integer> commandBytes = new ArrayList<>();
   private int wholeMapsRead;
   private long serial;
+  private Runnable beforeCommand = () -> {};
 
   private final Index index =
       new Index() {
         @Override
         public <R extends Reply> R submit(Command<R> command) {
+          beforeCommand.run();
           commandBytes.add(CommandFormat.encode(command).length);
           return rows.submit(command);
         }
@@ -212,6 +216,46 @@ class CurrentClusterMapTest {
 
     rows.submit(new Command.PublishClusterMap(stored().withGroups(map(12).groups())));
     assertThat(eager.refresh().groups()).as("a whole map").isEqualTo(map(12).groups());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, false", "3, false", "70, false", "1, true"})
+  void a_gap_is_recorded_although_other_changes_overtake_every_command(
+      int changeCount, boolean removesGroup) throws IOException {
+    rows.submit(new Command.RaiseFeatureLevel(CurrentClusterMap.GAPS_LEVEL));
+    var writer = start(map(12));
+    var gaps =
+        Map.of(
+            new GroupId(0),
+            Set.of(ShardSet.of(1), ShardSet.of(2)),
+            new GroupId(1),
+            Set.of(ShardSet.of(3)));
+    var expected = new ArrayList<ClusterMap>();
+    beforeCommand =
+        () -> {
+          for (int change = 0; change < changeCount; change++) {
+            var next =
+                Verification.reportGaps(
+                        stored(), Map.of(new GroupId(change % 3), Set.of(ShardSet.of(0))))
+                    .orElseThrow();
+            rows.submit(
+                new Command.ChangeClusterMap(
+                    new UUID(0, change),
+                    0,
+                    true,
+                    ClusterMapDelta.between(Optional.of(stored()), next)));
+          }
+          if (removesGroup) {
+            rows.submit(
+                new Command.PublishClusterMap(
+                    stored().withGroups(stored().groups().subList(1, 24))));
+          }
+          expected.add(Verification.reportGaps(stored(), gaps).orElseThrow());
+        };
+
+    writer.reportGaps(gaps);
+
+    assertThat(expected).containsExactly(stored()).containsExactly(writer.get());
   }
 
   private static List<DiskLocation> append(List<DiskLocation> disks, DiskLocation more) {

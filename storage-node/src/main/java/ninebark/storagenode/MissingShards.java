@@ -1,9 +1,12 @@
 package ninebark.storagenode;
 
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -70,6 +73,21 @@ public record MissingShards(
     var all = new HashMap<>(unverified);
     shards.stream().forEach(shard -> all.put(shard, lastReport + 1));
     return new MissingShards(lastReport + 1, all, gaps);
+  }
+
+  /**
+   * Returns this with several gaps. They are added in a fixed order, so that all replicas of the
+   * index get the same result.
+   */
+  public MissingShards withGaps(Set<ShardSet> more) {
+    var result = this;
+    for (var gap :
+        more.stream()
+            .sorted(Comparator.comparing(each -> each.stream().toArray(), Arrays::compare))
+            .toList()) {
+      result = result.withGap(gap);
+    }
+    return result;
   }
 
   /** Returns this with a stripe that lacks these shards. */

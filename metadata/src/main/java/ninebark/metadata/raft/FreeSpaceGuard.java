@@ -268,6 +268,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.FinishMigration _,
           Command.PublishClusterMap _,
           Command.ChangeClusterMap _,
+          Command.ReportGaps _,
           Command.RaiseGcWatermark _,
           Command.CloseGroups _,
           Command.RecordTime _,

@@ -1,8 +1,11 @@
 package ninebark.metadata.state;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
 import ninebark.metadata.rows.Family;
@@ -12,6 +15,8 @@ import ninebark.metadata.rows.RowKeys;
 import ninebark.metadata.rows.Rows;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.ClusterMapDelta;
+import ninebark.storagenode.GroupId;
+import ninebark.storagenode.PlacementGroup;
 
 /**
  * The rows of the cluster map: a whole map, called the base, and the changes since then. So the
@@ -113,10 +118,51 @@ final class ClusterMapRows {
         || (isFirstMap && parts.getFirst().settings().isEmpty())) {
       return stale;
     }
+    append(rows, epochs, parts);
+    return new Reply.PublishClusterMap.Published();
+  }
+
+  static void reportGaps(Draft rows, Command.ReportGaps report) {
+    var groups =
+        currentGroups(rows, report).stream()
+            .filter(group -> report.gaps().containsKey(group.id()))
+            .map(
+                group -> group.withMissing(group.missing().withGaps(report.gaps().get(group.id()))))
+            .toList();
+    var epochs = epochs(rows);
+    if (epochs.current > 0 && !groups.isEmpty()) {
+      append(
+          rows,
+          epochs,
+          List.of(
+              new ClusterMapDelta(
+                  epochs.current + 1, List.of(), Set.of(), groups, Optional.empty())));
+    }
+  }
+
+  /** Returns groups of the current map, among which are all of the report that still exist. */
+  private static Collection<PlacementGroup> currentGroups(Rows rows, Command.ReportGaps report) {
+    // The removal of a disk can remove groups, and a recovered index can be behind the sender.
+    var changes =
+        changesAfter(rows, report.knownEpoch())
+            .filter(all -> all.stream().allMatch(change -> change.removedDisks().isEmpty()));
+    if (changes.isEmpty() || report.knownEpoch() > epoch(rows)) {
+      return read(rows).map(ClusterMap::groups).orElse(List.of());
+    }
+    var groups = new LinkedHashMap<GroupId, PlacementGroup>();
+    report.groups().forEach(group -> groups.put(group.id(), group));
+    changes
+        .get()
+        .forEach(change -> change.groups().forEach(group -> groups.put(group.id(), group)));
+    return groups.values();
+  }
+
+  private static void append(Draft rows, Epochs epochs, List<ClusterMapDelta> parts) {
+    var delta = parts.getLast();
     // The parts of other changes for this epoch have lost the race, or their sender has died.
     deleteAll(rows, RowKeys.MAP_PARTS);
     long baseEpoch = epochs.base;
-    if (isFirstMap || parts.size() > 1) {
+    if (epochs.current == 0 || parts.size() > 1) {
       // Such a change is about as large as the map, so other processes read the map instead.
       var before = read(rows).or(() -> parts.getFirst().settings()).orElseThrow();
       putBase(rows, ClusterMapDelta.apply(before, parts));
@@ -133,7 +179,6 @@ final class ClusterMapRows {
     }
     var key = RowKeys.MAP_EPOCHS;
     rows.put(Family.SYSTEM, key, NumbersRow.encode(key, delta.epoch(), baseEpoch));
-    return new Reply.PublishClusterMap.Published();
   }
 
   private static void putBase(Draft rows, ClusterMap map) {

@@ -88,6 +88,7 @@ final class RootState {
       case Command.FinishMigration finish -> finishMigration(finish);
       case Command.PublishClusterMap(var map) -> ClusterMapRows.publish(rows, map);
       case Command.ChangeClusterMap change -> ClusterMapRows.change(rows, change);
+      case Command.ReportGaps report -> done(() -> ClusterMapRows.reportGaps(rows, report));
       case Command.RaiseGcWatermark(long createdMillis) ->
           done(() -> batch.raiseGcWatermark(createdMillis));
       case Command.CloseGroups(var closed) -> done(() -> batch.closeGroups(closed));

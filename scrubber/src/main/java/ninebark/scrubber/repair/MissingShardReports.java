@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -17,22 +18,19 @@ import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.journal.StripeKey;
 import ninebark.scrubber.journal.StripeLoss;
-import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.MissingShards;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.placement.Relocation;
-import ninebark.storagenode.placement.Verification;
 
 /**
  * Reports to the index which shards stripes lack, repeatedly while this process has them to repair.
  * So every process counts them, not only the one that repairs them.
  *
- * <p>Threads: safe for any number. The lock is held during a change of the cluster map, because
- * writers that wait for the lock also wait for that change.
+ * <p>Threads: safe for any number. One report is sent at a time, and it includes the gaps of all
+ * writers that wait for the lock.
  */
 public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   /** Time after the last report of a gap after which no process has it to repair any more. */
@@ -40,6 +38,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
 
   /** Time between two reports of a gap; well below {@link #EXPIRY}. */
   private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(3);
+
+  /** Time for which writers rely on a report. The renewal comes sooner, so they rarely wait. */
+  private static final Duration VALIDITY = Duration.ofSeconds(6);
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -51,7 +52,9 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
 
   /** The time of this process's last report of each gap. */
-  private final Map<Gap, Long> reportedNanos = new HashMap<>();
+  private final Map<Gap, Long> reportedNanos = new ConcurrentHashMap<>();
+
+  private final Set<Gap> queued = ConcurrentHashMap.newKeySet();
 
   private record Gap(GroupId group, ShardSet shards) {}
 
@@ -98,7 +101,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
    * @throws IOException if the index cannot record it
    */
   public void report(GroupId group, ShardSet shards) throws IOException {
-    report(Set.of(new Gap(group, shards)));
+    report(Set.of(new Gap(group, shards)), VALIDITY);
   }
 
   /** Reports all stripes that this process has to repair. */
@@ -114,7 +117,7 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
         gaps.add(gap);
       }
     }
-    report(gaps);
+    report(gaps, RENEWAL_INTERVAL);
   }
 
   private boolean counts(StripeLoss loss, MissingShards known) {
@@ -128,30 +131,36 @@ public final class MissingShardReports implements Worker.Owner, AutoCloseable {
         || !referenceState.apply(loss.stripe()).isUnreferenced();
   }
 
-  private void report(Set<Gap> gaps) throws IOException {
+  /** Reports all of these gaps if any is due, so that their renewals take one change of the map. */
+  private void report(Set<Gap> gaps, Duration maxAge) throws IOException {
+    long oldestNanos = nanos.getAsLong() - maxAge.toNanos();
+    if (areReportedAfter(gaps, oldestNanos)) {
+      return;
+    }
+    queued.addAll(gaps);
     lock.lock();
     try {
-      long now = nanos.getAsLong();
-      reportedNanos.values().removeIf(then -> now - then >= RENEWAL_INTERVAL.toNanos());
-      Map<GroupId, Set<ShardSet>> due =
-          gaps.stream()
-              .filter(gap -> !reportedNanos.containsKey(gap))
-              .collect(
-                  Collectors.groupingBy(
-                      Gap::group, Collectors.mapping(Gap::shards, Collectors.toSet())));
-      if (!due.isEmpty()) {
-        map.change(current -> reported(current, due));
-        gaps.forEach(gap -> reportedNanos.putIfAbsent(gap, now));
+      if (!areReportedAfter(gaps, oldestNanos)) {
+        var batch = new HashSet<>(queued);
+        batch.addAll(gaps);
+        long now = nanos.getAsLong();
+        map.reportGaps(
+            batch.stream()
+                .collect(
+                    Collectors.groupingBy(
+                        Gap::group, Collectors.mapping(Gap::shards, Collectors.toSet()))));
+        reportedNanos.values().removeIf(then -> now - then >= VALIDITY.toNanos());
+        batch.forEach(gap -> reportedNanos.put(gap, now));
       }
     } finally {
+      queued.removeAll(gaps);
       lock.unlock();
     }
   }
 
-  private static Relocation.Result reported(ClusterMap current, Map<GroupId, Set<ShardSet>> due) {
-    return Verification.reportGaps(current, due)
-        .<Relocation.Result>map(Relocation.Result.Planned::new)
-        .orElseGet(() -> new Relocation.Result.Refused("the cluster map has no such groups"));
+  private boolean areReportedAfter(Set<Gap> gaps, long thenNanos) {
+    return gaps.stream()
+        .allMatch(gap -> reportedNanos.getOrDefault(gap, thenNanos) - thenNanos > 0);
   }
 
   @Override

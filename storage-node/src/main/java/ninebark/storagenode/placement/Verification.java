@@ -80,13 +80,8 @@ public final class Verification {
   public static Optional<ClusterMap> reportGaps(ClusterMap map, Map<GroupId, Set<ShardSet>> gaps) {
     return changeGroups(
         map,
-        group -> {
-          var missing = group.missing();
-          for (var gap : gaps.getOrDefault(group.id(), Set.of())) {
-            missing = missing.withGap(gap);
-          }
-          return group.withMissing(missing);
-        });
+        group ->
+            group.withMissing(group.missing().withGaps(gaps.getOrDefault(group.id(), Set.of()))));
   }
 
   /**
