@@ -85,7 +85,7 @@ def outcome(run):
               "acknowledged objects were unreadable": run.get("unread") or set(run["read_back"]) - {"200", "refused"}}  # The victim may still be starting.
     if run["name"].startswith("overload"):
         misses[f"normal {seconds_text(run['normal'])}"] = run["normal"] is None or run["normal"] > OVERLOAD_GRACE
-        misses[f"{run.get('excluded', 'unknown')} exclusions of disks"] = run.get("excluded") != 0
+        misses[f"{run.get('excluded', 'unknown')} exclusions"] = run.get("excluded") != 0
     else:
         late = sum(r["at"] > GRACE and r["took"] > LATE for r in counted(run))
         misses["requests failed"] = any(r["status"] != "200" for r in counted(run))

@@ -34,7 +34,7 @@ def scenario(store, name):
     options = store.options
     fault, dies, role, seconds = SCENARIO.fullmatch(name).groups()
     if roles(store)[role == "follower"] != store.last_victim:
-        until(store.is_whole, options.settle)
+        until(store.is_whole, CALM if options.hurry and not dies else options.settle)
     seconds, was_whole, load = int(seconds or options.seconds), store.is_whole(), Load(store)
     was_calm = load.calm(now() - CALM / 2, 20) is not None
     order = roles(store)
@@ -46,9 +46,9 @@ def scenario(store, name):
     excluded_before = store.exclusions()
     store.last_victim, began = victim, now()
     with FAULTS[fault][1](store, victim, other):
-        time.sleep(max(0, seconds - 14))
+        time.sleep(max(0, seconds - 7))
         asking = spawn(lambda: seconds >= 20 and run.update(status=store.status(run["asked"]), status_at=now() - began))
-        time.sleep(max(0, min(seconds, 14) - 3))
+        time.sleep(max(0, min(seconds, 7) - 3))
         spawn(lambda: run.update(later_leader=store.leader()))
         time.sleep(min(seconds, 3))
         run.update(load_average=os.getloadavg()[0], seconds=now() - began)
@@ -61,7 +61,7 @@ def scenario(store, name):
         run.update(stored=len(stored), unread=[(r["machine"], round(r["at"] + r["took"] - began), request(other, "get1m", r["key"], 5)[0]) for r in unread])
     healed = now()
     run["ended"] = revive(store)
-    waiting = spawn(lambda: run.update(whole=until(store.is_whole, CALM if options.hurry else options.settle)))
+    waiting = spawn(lambda: run.update(whole=until(store.is_whole, 0 if options.hurry else options.settle)))
     run.update(normal=load.calm(healed, options.settle))
     load.end()
     waiting.join()

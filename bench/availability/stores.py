@@ -40,11 +40,14 @@ class Store:
     def leader(self, of="index"):
         return None
 
+    def is_warm(self, machine):
+        return True
+
     def status(self, machine):
         return ""
 
     def exclusions(self):
-        """Returns how often the running machines have excluded a disk as slow, or None if that is unknown."""
+        """Returns how often the running machines have excluded a disk or an index replica as slow, or None if that is unknown."""
         return None
 
 
@@ -54,6 +57,10 @@ class Ninebark(Store):
 
     def has_model(self, machine, name):
         return True
+
+    def is_warm(self, machine):
+        """After its first uploads, a server compares its codecs, which takes a core for some seconds."""
+        return "codec: " in (self.results / f"m{machine}.log").read_text()
 
     def command(self, words):
         return f"env NINEBARK_ACCESS_KEY={KEY} NINEBARK_SECRET_KEY={SECRET} {self.options.checkout}/ninebark {words}"
@@ -101,14 +108,17 @@ class Ninebark(Store):
 
     def exclusions(self):
         counts = [self.metric(m, "disks_excluded_total", TIMEOUT) for m in MACHINES]
-        return None if None in counts else int(sum(counts))
+        impaired = sum((self.results / f"m{m}.log").read_text().count("avoids leading") for m in MACHINES)
+        return None if None in counts else int(sum(counts)) + impaired
 
     def split_index(self):
         """Gives each of two partitions half of the writes. One gets the listings, and the other the reads."""
         print(sh(f"{on(1)} {self.command('index split')} {BUCKET[1:]}/new/8 --data={drive(1, 'index')}"))
 
     def status(self, machine):
-        return sh(f"{on(machine)} timeout 40 {self.command('status')}", check=False) or "no answer within 40 s"
+        """Runs the command at a low priority, because its JVM would take the processors that the three machines share."""
+        command = f"echo 10 >/proc/self/autogroup; {on(machine)} nice timeout 40 {self.command('status')}"
+        return sh(f"setsid --wait sh -c '{command}'", check=False) or "no answer within 40 s"
 
 
 class Minio(Store):
