@@ -31,6 +31,8 @@
   <logger name="org.apache.ratis.grpc.server.GrpcAdminProtocolService" level="ERROR"/>
   <!-- It prints a stack trace for each failed look-up of a restarting pod, which the store reports itself. -->
   <logger name="org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl" level="ERROR"/>
+  <!-- It prints a line for each heartbeat to an absent machine, which the store reports itself. -->
+  <logger name="org.apache.ratis.grpc.server.GrpcLogAppender" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.apache.kafka" level="ERROR"/>
 

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -69,6 +70,12 @@ public final class FairQueue<T> {
     if (users.isEmpty()) {
       accounts.remove(client.account());
     }
+  }
+
+  /** Returns the oldest item of a client. */
+  public Optional<T> oldest(ClientId client) {
+    return Optional.ofNullable(accounts.getOrDefault(client.account(), Map.of()).get(client.user()))
+        .map(ArrayDeque::getFirst);
   }
 
   /** Returns true if this client has an item in the queue. */

@@ -1,5 +1,6 @@
 package ninebark.storagenode;
 
+import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -19,6 +20,7 @@ public final class FairSemaphore {
   private static final class Waiter {
     final Thread thread = Thread.currentThread();
     final long permits;
+    final long sinceNanos = System.nanoTime();
     volatile boolean granted;
 
     Waiter(long permits) {
@@ -100,6 +102,17 @@ public final class FairSemaphore {
     lock.lock();
     try {
       return !waiters.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns for how long the oldest request of a client has waited; zero if it has none. */
+  public Duration longestWait(ClientId client) {
+    lock.lock();
+    try {
+      return Duration.ofNanos(
+          waiters.oldest(client).map(oldest -> System.nanoTime() - oldest.sinceNanos).orElse(0L));
     } finally {
       lock.unlock();
     }

@@ -14,6 +14,15 @@ import ninebark.erasure.Scheme;
  */
 public interface Stripes {
   /**
+   * Returns true if the disks are overloaded, and earlier uploads of the current client have long
+   * waited to begin. A further upload should then be refused, because a longer queue would only
+   * outlast the clients' timeouts.
+   */
+  default boolean isOverloaded() {
+    return false;
+  }
+
+  /**
    * Opens a writer for the data of one object or part. The data is split into stripes, which are
    * encoded and written to placement groups of that kind. {@code owner.offset} is the offset of the
    * first byte.

@@ -35,6 +35,17 @@ class FairSemaphoreTest {
   }
 
   @Test
+  void the_wait_of_one_client_is_not_charged_to_another() throws Exception {
+    permits.acquire(2);
+    var greedy = request("greedy", 1);
+    assertThat(permits.longestWait(new ClientId("greedy", ""))).isPositive();
+    assertThat(permits.longestWait(new ClientId("modest", ""))).isZero();
+    permits.release(2);
+    greedy.join();
+    assertThat(permits.longestWait(new ClientId("greedy", ""))).isZero();
+  }
+
+  @Test
   void a_client_with_many_requests_delays_others_by_one_request() throws Exception {
     permits.acquire(2);
     var threads =

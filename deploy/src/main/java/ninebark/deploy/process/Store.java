@@ -248,6 +248,8 @@ public final class Store implements ServerProcess {
       var _ = Thread.startVirtualThread(admin.workers::releaseLease).join(RELEASE_TIMEOUT);
       data.cluster().orElseThrow().resign();
       Thread.sleep(notice.left());
+      // The followers may have lagged, or this machine may have been elected since.
+      data.cluster().orElseThrow().resign();
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

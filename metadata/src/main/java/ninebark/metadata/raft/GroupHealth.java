@@ -20,9 +20,13 @@ import ninebark.metadata.raft.ProbeDelay.Reading;
  */
 record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> current) {
   /** A smaller {@link ProbeDelay} is not worth an election. */
-  private static final long MIN_DELAY_MILLIS = 600;
+  static final long MIN_DELAY_MILLIS = 600;
 
   private static final int OUTLIER_FACTOR = 5;
+  private static final int BUSY_FACTOR = 3;
+
+  /** Only a member that no longer answers exceeds this delay, because finished waits fade. */
+  private static final long MAX_PATIENCE_MILLIS = 6_000;
 
   /** The sums alone would exaggerate a small difference near the grace time. */
   private static final int MEAN_FACTOR = 3;
@@ -41,13 +45,15 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
    * @param drive the {@link ProbeDelay} of its index drive
    * @param links the same for its links, by the process at their other end
    * @param staysAway true if it would rather not lead
+   * @param busyMillis the time for which its monitor has recently waited for a processor
    */
   record Server(
       String process,
       Reading drive,
       long freeBytes,
       Map<String, Reading> links,
-      boolean staysAway) {}
+      boolean staysAway,
+      long busyMillis) {}
 
   enum Impairment {
     LINK("most other machines reach it late or not at all"),
@@ -75,12 +81,13 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
       case SPACE ->
           suspect.freeBytes <= IndexFolder.RESERVE_BYTES
               && witness.freeBytes > IndexFolder.RESERVE_BYTES;
-      case DRIVE -> isOutlier(suspect.drive, witness.drive);
+      case DRIVE -> isOutlier(witness, suspect.drive, witness.drive);
       case LINK -> {
         var delay = witness.links.getOrDefault(suspect.process, Reading.NONE);
         yield isMajority(
             other ->
                 isOutlier(
+                    witness,
                     delay,
                     other.process.equals(witness.process)
                         ? Reading.NONE
@@ -89,8 +96,10 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
     };
   }
 
-  private static boolean isOutlier(Reading delay, Reading ofPeer) {
-    return delay.sumMillis() >= Math.max(MIN_DELAY_MILLIS, OUTLIER_FACTOR * ofPeer.sumMillis())
+  /** A witness that is overloaded itself is more patient, because the leader has the most work. */
+  private static boolean isOutlier(Server witness, Reading delay, Reading ofPeer) {
+    return delay.sumMillis() >= Math.min(BUSY_FACTOR * witness.busyMillis, MAX_PATIENCE_MILLIS)
+        && delay.sumMillis() >= Math.max(MIN_DELAY_MILLIS, OUTLIER_FACTOR * ofPeer.sumMillis())
         && delay.meanMillis() >= MEAN_FACTOR * ofPeer.meanMillis();
   }
 

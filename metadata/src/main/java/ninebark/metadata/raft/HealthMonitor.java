@@ -18,6 +18,7 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.ratis.ServerFitness;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.failure.Probation;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.StalledDevices;
 import org.apache.ratis.protocol.RaftPeer;
@@ -42,6 +43,8 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
   private static final Duration MAX_REPORT_AGE = Duration.ofSeconds(1);
   private static final Duration FIRST_PROBATION = Duration.ofSeconds(10);
   private static final int ROUNDS_PER_IDLE_SYNC = 10;
+  private static final int BUSY_ROUNDS = 75;
+  private static final Duration USUAL_LATENESS = Duration.ofMillis(10);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final IndexFolder folder;
@@ -50,7 +53,8 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
   private final ProbeDelay drive = new ProbeDelay();
   private final Map<String, Link> links = new ConcurrentHashMap<>();
   private final Map<UUID, Succession> successions = new ConcurrentHashMap<>();
-  private final Probation probation = new Probation(FIRST_PROBATION);
+  private final Probation probation =
+      new Probation(FIRST_PROBATION, FIRST_PROBATION.multipliedBy(32));
   private final BackgroundLoop loop =
       new BackgroundLoop("index health monitor", Cost.CONSTANT, INTERVAL, this::run);
 
@@ -62,6 +66,10 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
   private volatile boolean needsSync;
 
   private long roundCount;
+  private long roundNanos;
+
+  /** The sum of the times by which the recent rounds were late. */
+  private volatile long busyNanos;
 
   private volatile long freeBytes = Long.MAX_VALUE;
   private volatile boolean isStopping;
@@ -119,25 +127,51 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
   }
 
   private Duration run() {
+    measureLoad();
     evaluate();
     successions.values().forEach(each -> each.check(of(each.replica())));
     if (++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
       needsSync = true;
     }
+    boolean isStalled = false;
+    for (var each : successions.values()) {
+      isStalled |= each.checkStall();
+    }
     if (drive.begin(System.nanoTime())) {
-      driveThread.execute(this::probeDrive);
+      driveThread.execute(isStalled ? drive::fail : this::probeDrive);
     }
     var configuration = root.getRaftConf();
     links.keySet().removeIf(id -> configuration.getPeer(RaftPeerId.valueOf(id)) == null);
     for (var peer : configuration.getAllPeers()) {
       if (!peer.getId().equals(root.getId())) {
-        var link = links.computeIfAbsent(peer.getId().toString(), _ -> new Link());
-        if (link.delay.begin(System.nanoTime())) {
-          var _ = ProbeReply.request(connections, peer.getAddress()).whenComplete(link::finish);
-        }
+        probe(links.computeIfAbsent(peer.getId().toString(), _ -> new Link()), peer.getAddress());
       }
     }
     return INTERVAL;
+  }
+
+  private void measureLoad() {
+    long now = System.nanoTime();
+    long late =
+        roundCount == 0 ? 0 : now - roundNanos - INTERVAL.toNanos() - USUAL_LATENESS.toNanos();
+    roundNanos = now;
+    long faded = busyNanos - busyNanos / BUSY_ROUNDS;
+    // Limited, because one pause of the process is no overload.
+    busyNanos = faded + Math.clamp(late, 0, INTERVAL.toNanos() / 2);
+  }
+
+  private void probe(Link link, String address) {
+    if (link.delay.begin(System.nanoTime())) {
+      var _ =
+          ProbeReply.request(connections, address)
+              .whenComplete(
+                  (reply, failure) -> {
+                    link.finish(reply, failure);
+                    if (failure == null && link.delay.isSuspect() && links.containsValue(link)) {
+                      probe(link, address);
+                    }
+                  });
+    }
   }
 
   private void probeDrive() {
@@ -204,7 +238,12 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
       link.report.ifPresent(other -> delays.put(other.process(), link.delay.read(now)));
     }
     return new GroupHealth.Server(
-        process, drive.read(now), freeBytes, delays, staysAway().isPresent());
+        process,
+        drive.read(now),
+        freeBytes,
+        delays,
+        staysAway().isPresent(),
+        TimeUnit.NANOSECONDS.toMillis(busyNanos));
   }
 
   /** Answers a probe of one of this server's replicas. */
@@ -248,6 +287,7 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
   @Override
   public void close() {
     loop.close();
+    links.clear();
     driveThread.shutdown();
     try {
       var _ = driveThread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

@@ -22,12 +22,18 @@ final class ProbeDelay {
 
   private static final int MEAN_PROBES = 8;
 
+  /** TCP sends a lost packet again after this time at the earliest, if no other packet follows. */
+  private static final long RETRANSMISSION_NANOS = Duration.ofMillis(200).toNanos();
+
+  private static final int PROBES_AFTER_LOSS = 30;
+
   private boolean isRunning;
   private long meanNanos;
   private OptionalLong waitingSince = OptionalLong.empty();
   private long sumNanos;
   private long answerNanos;
   private boolean wasPrompt;
+  private int suspectCount;
 
   /**
    * @param sumMillis the faded sum of the waits beyond the grace time
@@ -56,9 +62,19 @@ final class ProbeDelay {
     wasPrompt = waited(now) < PROMPT_NANOS;
     sumNanos = faded(now) + Math.clamp(waited(now) - GRACE_NANOS, 0, MAX_WAIT_NANOS);
     meanNanos += (Math.min(waited(now), MAX_WAIT_NANOS) - meanNanos) / MEAN_PROBES;
+    suspectCount =
+        waited(now) >= RETRANSMISSION_NANOS ? PROBES_AFTER_LOSS : Math.max(0, suspectCount - 1);
     answerNanos = now;
     waitingSince = OptionalLong.empty();
     isRunning = false;
+  }
+
+  /**
+   * Returns true if a recent probe may have lost a packet. The next probe should then follow at
+   * once, because a few probes a second would take long to show that a link keeps losing packets.
+   */
+  synchronized boolean isSuspect() {
+    return suspectCount > 0;
   }
 
   /** Forgets the finished waits. */

@@ -7,8 +7,10 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.TreeSet;
 import ninebark.metadata.ratis.HostedGroups;
+import ninebark.storagenode.failure.Probation;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,13 +28,18 @@ final class Succession {
   /** Rounds of the monitor for which a follower waits for each better successor. */
   private static final int ROUNDS_PER_RANK = 4;
 
+  /** Longer than the flush before a snapshot takes on a hard disk. */
+  private static final int STALL_ROUNDS = 7;
+
   private final RaftServer.Division replica;
   private final HostedGroups groups;
 
   /** The impaired leader may win again, for example while the third replica resyncs. */
-  private final Probation pause = new Probation(Duration.ofSeconds(1));
+  private final Probation pause = new Probation(Duration.ofSeconds(1), Duration.ofSeconds(32));
 
   private int impairedRounds;
+  private int stalledRounds;
+  private long lastApplied;
 
   /** The last leader that this replica has known. */
   private Optional<RaftPeerId> leader = Optional.empty();
@@ -44,6 +51,23 @@ final class Succession {
 
   RaftServer.Division replica() {
     return replica;
+  }
+
+  /**
+   * Returns true if the replica has committed entries, and has applied none for some rounds. That
+   * reveals what the probe of the drive misses, such as a read that hangs on one sector. It must be
+   * called once in each round.
+   */
+  boolean checkStall() {
+    long applied = replica.getInfo().getLastAppliedIndex();
+    // The state machine is paused while it receives a snapshot.
+    boolean isWaiting =
+        applied == lastApplied
+            && applied < replica.getRaftLog().getLastCommittedIndex()
+            && replica.getStateMachine().getLifeCycleState() == LifeCycle.State.RUNNING;
+    lastApplied = applied;
+    stalledRounds = isWaiting ? Math.min(stalledRounds + 1, STALL_ROUNDS) : 0;
+    return stalledRounds == STALL_ROUNDS;
   }
 
   void check(GroupHealth health) {

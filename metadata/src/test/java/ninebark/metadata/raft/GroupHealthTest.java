@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.ProbeDelay.Reading;
+import ninebark.storagenode.failure.Probation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +32,7 @@ class GroupHealthTest {
       servers.put(
           ids.get(at),
           new GroupHealth.Server(
-              ids.get(at), hang(drives, at), number(freeMiB, at) << 20, delays, false));
+              ids.get(at), hang(drives, at), number(freeMiB, at) << 20, delays, false, 0));
     }
     return new GroupHealth(ids.size(), servers, Set.of(current.split(" ", -1)));
   }
@@ -105,6 +106,20 @@ class GroupHealthTest {
         .isEqualTo(isImpaired);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 700, true", "1000, 2500, false", "7000, 5000, false", "7000, 6500, true"})
+  void overloaded_members_tolerate_a_slower_member_but_not_a_hung_one(
+      long busyMillis, long delayMillis, boolean isImpaired) {
+    var suspect =
+        new GroupHealth.Server(
+            "", new Reading(delayMillis, delayMillis), Long.MAX_VALUE, Map.of(), false, 0);
+    var busy =
+        new GroupHealth.Server("", Reading.NONE, Long.MAX_VALUE, Map.of(), false, busyMillis);
+    var servers = Map.of("a", suspect, "b", busy, "c", busy);
+    assertThat(new GroupHealth(3, servers, servers.keySet()).impairment("a").isPresent())
+        .isEqualTo(isImpaired);
+  }
+
   private static GroupHealth.Server probed(long millis, int period) {
     var delay = new ProbeDelay();
     long now = 0;
@@ -114,12 +129,28 @@ class GroupHealthTest {
       now += (probe % period == 0 ? millis : 1) * MILLI;
       delay.succeed(now);
     }
-    return new GroupHealth.Server("", delay.read(now), Long.MAX_VALUE, Map.of(), false);
+    return new GroupHealth.Server("", delay.read(now), Long.MAX_VALUE, Map.of(), false, 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8, true", "20, true", "1000, false"})
+  void a_link_that_keeps_losing_packets_is_recognized_within_two_seconds_of_the_first_loss(
+      int period, boolean isRecognized) {
+    var delay = new ProbeDelay();
+    long now = 0;
+    for (int probe = 0; now < 1_800 * MILLI; probe++) {
+      assertThat(delay.begin(now)).isTrue();
+      now += (probe % period == 0 ? 205 : 1) * MILLI;
+      delay.succeed(now);
+      now += delay.isSuspect() ? 0 : HealthMonitor.INTERVAL.toNanos();
+    }
+    assertThat(delay.read(now).sumMillis() >= GroupHealth.MIN_DELAY_MILLIS).isEqualTo(isRecognized);
+    assertThat(delay.isSuspect()).isEqualTo(isRecognized);
   }
 
   @Test
   void a_probation_doubles_with_each_relapse_until_the_faults_are_long_past() {
-    var probation = new Probation(Duration.ofNanos(10));
+    var probation = new Probation(Duration.ofNanos(10), Duration.ofNanos(320));
     var lengths = new ArrayList<Long>();
     long now = -1000;
     for (int pause : List.of(0, 5, 5, 5, 5, 5, 5, 320)) {

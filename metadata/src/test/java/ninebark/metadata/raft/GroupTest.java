@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketName;
@@ -48,6 +49,31 @@ class GroupTest {
     return new String(
         ((Content.Inline) found.orElseThrow().content()).bytes(),
         java.nio.charset.StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void a_leader_that_applies_nothing_is_replaced_although_its_drive_and_links_respond()
+      throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
+        var remote = group.connect()) {
+      group.startAll();
+      var bucket = bucket(remote);
+      group.commonHash();
+      var _ = remote.finishUpgrade();
+      var stuck = group.replica(group.leader());
+      var rows = (ReplicaRows) PrivateFields.get(stuck, "rows");
+      var write =
+          new FutureTask<>(
+              () -> remote.submit(new Command.SetVersioning(bucket.id(), Versioning.ENABLED)));
+      // Each applied entry needs this lock.
+      synchronized (rows.digest()) {
+        Thread.startVirtualThread(write);
+        TestGroup.await("the stall is reported", () -> stuck.health().staysAway().orElse(null));
+        TestGroup.await("a successor", () -> stuck.isLeader() ? null : group.leader());
+        assertThat(write.get()).isInstanceOf(Reply.ChangeBucket.Changed.class);
+      }
+      group.commonHash();
+    }
   }
 
   private static final int THIS_LEVEL = Features.OF_THIS_BUILD.level();

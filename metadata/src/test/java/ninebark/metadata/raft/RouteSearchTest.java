@@ -12,7 +12,7 @@ class RouteSearchTest {
   private Route route = Route.to("a");
 
   private static Optional<ProbeReply> names(String leader, long term, boolean reachesIt) {
-    var server = new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false);
+    var server = new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false, 0);
     return Optional.of(new ProbeReply(term, Optional.of(leader), reachesIt, server));
   }
 

@@ -3,8 +3,10 @@ package ninebark.storagenode.stripe;
 import java.io.InterruptedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import ninebark.storagenode.ClientId;
 import ninebark.storagenode.FairSemaphore;
 import ninebark.storagenode.file.HugePages;
 import ninebark.storagenode.trace.StepKind;
@@ -79,6 +81,10 @@ final class BufferPool {
 
   boolean isMostlyFree() {
     return 2 * usedBytes() < count * bufferBytes;
+  }
+
+  Duration longestWait(ClientId client) {
+    return permits.longestWait(client);
   }
 
   boolean hasWaiters() {

@@ -19,6 +19,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.failure.Probation;
 import ninebark.storagenode.file.DeviceClass;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,15 +60,20 @@ final class DiskHealth {
   /** A spinning drive takes this long for a few queued reads. Hedging sooner only adds seeks. */
   private static final long SPINNING_HEDGE_NANOS = 250_000_000;
 
-  private record Backoff(long untilNanos, Duration length) {}
+  /** During {@link Congestion}, a request is late only after this many times the usual limit. */
+  private static final int CONGESTION_FACTOR = 4;
+
+  /** It then also gets this many times the shortest limit, which is three seconds for an SSD. */
+  private static final int CONGESTED_LAGS = 12;
 
   private final StripeConfig.Internal config;
   private final Supplier<ClusterMap> map;
   private final Function<DiskId, Optional<ShardDisk>> disks;
   private final Consumer<Boolean> onStall;
   private final Outliers outliers;
+  private final Congestion congestion = new Congestion();
   private final AtomicLong exclusionCount = new AtomicLong();
-  private final ConcurrentMap<DiskId, Backoff> backoffs = new ConcurrentHashMap<>();
+  private final ConcurrentMap<DiskId, Probation> backoffs = new ConcurrentHashMap<>();
 
   /** The smoothed read time and its deviation in nanoseconds, estimated like a TCP round trip. */
   private double readNanos;
@@ -130,26 +136,23 @@ final class DiskHealth {
 
   boolean hasFailed(DiskId disk) {
     var entry = backoffs.get(disk);
-    return entry != null && System.nanoTime() - entry.untilNanos < 0;
+    return entry != null && entry.isRunning(System.nanoTime());
   }
 
   void reportFailure(DiskId disk) {
-    backoffs.compute(
-        disk,
-        (_, before) -> {
-          long now = System.nanoTime();
-          if (before != null && now - before.untilNanos < 0) {
-            return before;
-          }
-          var length = before == null ? config.breakerDelay() : before.length.multipliedBy(2);
-          if (length.compareTo(config.maxBreakerDelay()) > 0) {
-            length = config.maxBreakerDelay();
-          }
-          return new Backoff(now + length.toNanos(), length);
-        });
+    backoffs
+        .computeIfAbsent(disk, _ -> new Probation(config.breakerDelay(), config.maxBreakerDelay()))
+        .start(System.nanoTime());
   }
 
-  void reportSuccess(DiskId disk) {
+  boolean isCongested() {
+    return congestion.isPresent(System.nanoTime());
+  }
+
+  /** Notes that a read or write has succeeded. */
+  void reportSuccess(DiskId disk, long bytes, long beganNanos) {
+    long now = System.nanoTime();
+    congestion.add((double) (now - beganNanos) / (minLagNanos(disk) + bytes * NANOS_PER_BYTE), now);
     if (!backoffs.isEmpty() && !hasFailed(disk)) {
       backoffs.remove(disk);
     }
@@ -162,7 +165,7 @@ final class DiskHealth {
   static final class Request {
     final DiskId disk;
     final long beganNanos = System.nanoTime();
-    private final long bytes;
+    final long bytes;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final AtomicBoolean isWatched = new AtomicBoolean();
 
@@ -241,9 +244,15 @@ final class DiskHealth {
     onStall.accept(stalledCount > 0);
   }
 
+  private long minLagNanos(DiskId disk) {
+    return config.minLag().toNanos() * (isSpinning(disk) ? SPINNING_FACTOR : 1);
+  }
+
   private void judge(Request request, long peerNanos) {
-    long least = config.minLag().toNanos() * (isSpinning(request.disk) ? SPINNING_FACTOR : 1);
-    long allowed = Math.max(least + request.bytes * NANOS_PER_BYTE, SLOW_FACTOR * peerNanos);
+    long least = minLagNanos(request.disk);
+    long usual = Math.max(least + request.bytes * NANOS_PER_BYTE, SLOW_FACTOR * peerNanos);
+    long allowed =
+        isCongested() ? Math.max(CONGESTION_FACTOR * usual, CONGESTED_LAGS * least) : usual;
     long now = System.nanoTime();
     var current = map.get();
     if (now - request.beganNanos < allowed || current.location(request.disk).isEmpty()) {
@@ -253,8 +262,9 @@ final class DiskHealth {
         outliers.reportLate(request.disk, least, now, current.domains(), this::isOnline)) {
       exclusionCount.incrementAndGet();
       LOG.warn(
-          "drive {} is avoided for a while: a request has waited {} ms, while other drives took {} ms",
-          drive.name(),
+          "drive {} of {} is avoided for a while: a request has waited {} ms, while other drives took {} ms",
+          drive.folders().getFirst().drive(),
+          drive.machine(),
           TimeUnit.NANOSECONDS.toMillis(now - request.beganNanos),
           TimeUnit.NANOSECONDS.toMillis(peerNanos));
     }
@@ -272,8 +282,8 @@ final class DiskHealth {
   }
 
   /** Notes that a read has succeeded. */
-  void reportRead(DiskId disk, long beganNanos) {
-    reportSuccess(disk);
+  void reportRead(DiskId disk, long bytes, long beganNanos) {
+    reportSuccess(disk, bytes, beganNanos);
     smooth(beganNanos);
     hedgeBudget.updateAndGet(left -> Math.min(HEDGE_BURST * 100L, left + config.hedgePercent()));
   }

@@ -45,6 +45,9 @@ final class ExtentWriter implements StripeWriter {
   /** At this age a buffer is written even if it is not full, if other writers wait for one. */
   private static final long MAX_BUFFER_AGE_NANOS = 250_000_000;
 
+  /** The same age while the store is overloaded. */
+  private static final long MAX_CONGESTED_AGE_NANOS = 1_000_000_000;
+
   /** The most stripes of one object that may be short because its client was slow. */
   private static final int MAX_SHORT_STRIPES = 8000;
 
@@ -339,7 +342,7 @@ final class ExtentWriter implements StripeWriter {
     } catch (IOException cause) {
       pauseFailure = Optional.of(cause);
     }
-    var awaited = current.filter(buffer -> buffer.pool.hasWaiters());
+    var awaited = current.filter(buffer -> buffer.pool.hasWaiters() && !isDelayedByStore(buffer));
     if (awaited.isEmpty()) {
       return;
     }
@@ -356,6 +359,12 @@ final class ExtentWriter implements StripeWriter {
     } else {
       releaseCurrent();
     }
+  }
+
+  /** An overloaded store makes every client look slow, and short stripes would add to its load. */
+  private boolean isDelayedByStore(StripeBuffer buffer) {
+    return store.disks.health.isCongested()
+        && System.nanoTime() - buffer.sinceNanos < MAX_CONGESTED_AGE_NANOS;
   }
 
   @Override

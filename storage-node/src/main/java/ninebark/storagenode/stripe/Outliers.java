@@ -10,9 +10,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.FailureDomains.PhysicalDrive;
+import ninebark.storagenode.failure.Probation;
 
 /**
  * The drives and machines that are much slower than their peers. It gets the time from its caller,
@@ -21,8 +23,8 @@ import ninebark.storagenode.FailureDomains.PhysicalDrive;
  * <p>A request is <em>late</em> when it has taken several times as long as those of other drives. A
  * drive collects a debt for the time in which it has a late request, and the debt shrinks by a
  * tenth of the time that passes. So one stall of a second excludes a drive, and so does frequent
- * lateness, while an occasional hiccup does not. Afterwards the drive is on probation: one late
- * request excludes it again, and for twice as long.
+ * lateness, while an occasional hiccup does not. For a while afterwards, one late request excludes
+ * it again, and for twice as long.
  *
  * <p>A slow link or a slow machine makes all its drives late, so the whole machine is excluded once
  * three of its drives are, or two if it has at most four. Nothing is excluded while many drives are
@@ -38,28 +40,27 @@ final class Outliers {
 
   private record Debt(long nanos, long updated, long lateAfterNanos) {}
 
-  private record Exclusion(long until, long nanos) {}
-
-  private final long firstNanos;
-  private final long longestNanos;
+  private final Duration first;
+  private final Duration longest;
 
   /** By the name of the drive. Guarded by this. */
   private final Map<String, Debt> debts = new HashMap<>();
 
-  private final Map<DiskId, Exclusion> exclusions = new ConcurrentHashMap<>();
+  private final Map<DiskId, Probation> exclusions = new ConcurrentHashMap<>();
 
   /**
    * @param first the length of a first exclusion
-   * @param longest the limit for later exclusions, and the length of the probation
+   * @param longest the limit for later exclusions, and the time in which a late request is a
+   *     relapse
    */
   Outliers(Duration first, Duration longest) {
-    firstNanos = first.toNanos();
-    longestNanos = longest.toNanos();
+    this.first = first;
+    this.longest = longest;
   }
 
   boolean isExcluded(DiskId disk, long now) {
     var exclusion = exclusions.get(disk);
-    return exclusion != null && now - exclusion.until < 0;
+    return exclusion != null && exclusion.isRunning(now);
   }
 
   /**
@@ -69,7 +70,7 @@ final class Outliers {
     var disks = new HashSet<DiskId>();
     exclusions.forEach(
         (disk, exclusion) -> {
-          if (now - exclusion.until < (exclusion.nanos > firstNanos ? firstNanos : 0)) {
+          if (exclusion.isRunning(exclusion.hasRelapsed() ? now - first.toNanos() : now)) {
             disks.add(disk);
           }
         });
@@ -100,10 +101,14 @@ final class Outliers {
     if (isExcluded(disk, now)) {
       // Trying a drive that still owes an answer would only leave more memory with it.
       (healthy.isEmpty() ? neighbours : List.of(drive))
-          .forEach(each -> prolong(each, now + firstNanos));
+          .forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.prolong(now)));
       return List.of();
     }
-    if ((debt < limit && !isOnProbation(disk, now)) || !mayExclude(tree, isOnline, now)) {
+    if (debt >= limit) {
+      readmitOthersIfNeeded(drive, tree, isOnline, now);
+    }
+    if ((debt < limit && !wasRecentlyExcluded(disk, now))
+        || !isMinority(troubled(tree, isOnline, now), tree.drives())) {
       return List.of();
     }
     var excluded = new ArrayList<>(List.of(drive));
@@ -111,33 +116,24 @@ final class Outliers {
         && neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3)) {
       excluded.addAll(healthy);
     }
-    excluded.forEach(each -> each.folders().forEach(folder -> exclude(folder.disk(), now)));
+    excluded.forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.start(now)));
     return excluded;
   }
 
-  private void prolong(PhysicalDrive drive, long until) {
-    for (var folder : drive.folders()) {
-      exclusions.computeIfPresent(
-          folder.disk(),
-          (_, known) -> known.until - until < 0 ? new Exclusion(until, known.nanos) : known);
-    }
-  }
-
-  private void exclude(DiskId disk, long now) {
-    long nanos =
-        isOnProbation(disk, now)
-            ? Math.min(2 * exclusions.get(disk).nanos, longestNanos)
-            : firstNanos;
-    exclusions.put(disk, new Exclusion(now + nanos, nanos));
+  private Stream<Probation> exclusionsOf(PhysicalDrive drive) {
+    return drive.folders().stream()
+        .map(
+            folder ->
+                exclusions.computeIfAbsent(folder.disk(), _ -> new Probation(first, longest)));
   }
 
   private boolean isExcluded(PhysicalDrive drive, long now) {
     return isExcluded(drive.folders().getFirst().disk(), now);
   }
 
-  private boolean isOnProbation(DiskId disk, long now) {
+  private boolean wasRecentlyExcluded(DiskId disk, long now) {
     var exclusion = exclusions.get(disk);
-    return exclusion != null && now - exclusion.until < longestNanos;
+    return exclusion != null && exclusion.isRecent(now);
   }
 
   private boolean isLate(PhysicalDrive drive, long now) {
@@ -145,16 +141,32 @@ final class Outliers {
     return debt != null && now - debt.updated < debt.lateAfterNanos;
   }
 
-  private boolean mayExclude(FailureDomains tree, Predicate<DiskId> isOnline, long now) {
-    var troubled =
-        tree.drives().stream()
-            .filter(
-                drive ->
-                    isLate(drive, now)
-                        || isExcluded(drive, now)
-                        || !isOnline.test(drive.folders().getFirst().disk()))
-            .toList();
-    return isMinority(troubled, tree.drives());
+  /** A drive that hangs now must not stay in use because another machine was slow a while ago. */
+  private void readmitOthersIfNeeded(
+      PhysicalDrive late, FailureDomains tree, Predicate<DiskId> isOnline, long now) {
+    Predicate<PhysicalDrive> isQuiet =
+        drive ->
+            !drive.machine().equals(late.machine())
+                && !isLate(drive, now)
+                && isOnline.test(drive.folders().getFirst().disk());
+    var troubled = troubled(tree, isOnline, now);
+    if (!isMinority(troubled, tree.drives())
+        && isMinority(troubled.stream().filter(isQuiet.negate()).toList(), tree.drives())) {
+      troubled.stream()
+          .filter(isQuiet)
+          .flatMap(drive -> drive.folders().stream())
+          .forEach(folder -> exclusions.remove(folder.disk()));
+    }
+  }
+
+  private List<PhysicalDrive> troubled(FailureDomains tree, Predicate<DiskId> isOnline, long now) {
+    return tree.drives().stream()
+        .filter(
+            drive ->
+                isLate(drive, now)
+                    || isExcluded(drive, now)
+                    || !isOnline.test(drive.folders().getFirst().disk()))
+        .toList();
   }
 
   /**

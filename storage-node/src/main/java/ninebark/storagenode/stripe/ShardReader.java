@@ -114,7 +114,7 @@ record ShardReader(
                     } else if (failure.isPresent()) {
                       startChecked(extent, shard, id, offset, into, onEnd);
                     } else {
-                      disks.health.reportRead(id, began);
+                      disks.health.reportRead(id, into.byteSize(), began);
                       trace.add(StepKind.SHARD_READ, id, began);
                       onEnd.accept(failure);
                     }
@@ -186,7 +186,7 @@ record ShardReader(
     long began = System.nanoTime();
     try {
       disk.read(key, offset, into);
-      disks.health.reportRead(id, began);
+      disks.health.reportRead(id, into.byteSize(), began);
     } catch (ShardMissingException | ShardDamagedException | DiskOfflineException known) {
       throw known;
     } catch (IOException failure) {

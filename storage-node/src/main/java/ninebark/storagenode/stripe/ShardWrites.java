@@ -97,7 +97,7 @@ final class ShardWrites {
     try {
       sent = Optional.of(sending.send());
       sent.get().awaitDurable(deadline);
-      health.reportSuccess(append.disk());
+      health.reportSuccess(append.disk(), append.request.bytes, append.request.beganNanos);
     } catch (DiskFullException full) {
       failure = Optional.of(full);
     } catch (IOException failed) {

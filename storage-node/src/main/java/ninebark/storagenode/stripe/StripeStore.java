@@ -26,6 +26,7 @@ import ninebark.erasure.Codec;
 import ninebark.erasure.Codecs;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.checksum.Crc;
+import ninebark.storagenode.ClientId;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Compression;
 import ninebark.storagenode.DamageListener;
@@ -64,6 +65,9 @@ import org.slf4j.LoggerFactory;
  * and readers.
  */
 public final class StripeStore implements Stripes, AutoCloseable {
+  /** The wait for a first buffer beyond which an overloaded store takes no further uploads. */
+  private static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(2);
+
   /** Memory for the buffers of all reconstructions; further ones wait. */
   private static final long REPAIR_MEMORY_BYTES = 16L << 20;
 
@@ -296,6 +300,12 @@ public final class StripeStore implements Stripes, AutoCloseable {
     return packs;
   }
 
+  @Override
+  public boolean isOverloaded() {
+    return disks.health.isCongested()
+        && smallStripeBuffers.longestWait(ClientId.current()).compareTo(MAX_QUEUE_TIME) > 0;
+  }
+
   /** Lets these nodes write the packs from now on, whenever they accept orders. */
   public void delegatePacksTo(PackNodes nodes) {
     packs.delegateTo(nodes);
@@ -455,6 +465,11 @@ public final class StripeStore implements Stripes, AutoCloseable {
 
   /** The stripes of a store, encrypted with other keys. */
   private record OtherKeys(StripeStore store, DataCipher keys) implements Stripes {
+    @Override
+    public boolean isOverloaded() {
+      return store.isOverloaded();
+    }
+
     @Override
     public StripeWriter write(StripeOwner owner, StripeKind kind) throws IOException {
       return store.write(keys, owner, kind, Optional.empty());

@@ -46,6 +46,8 @@ final class FrameChannel extends ChannelInboundHandlerAdapter {
   /** Time for each step of opening a connection: the socket, its certificates, the greeting. */
   static final Duration OPEN_TIMEOUT = Duration.ofSeconds(2);
 
+  private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(100);
+
   /** Up to 256 KiB, so that most shards arrive in one read and are decrypted in one step. */
   private static final RecvByteBufAllocator RECEIVE_BUFFERS =
       new AdaptiveRecvByteBufAllocator(64, 2048, 256 << 10);
@@ -82,6 +84,9 @@ final class FrameChannel extends ChannelInboundHandlerAdapter {
     channel.config().setAllocator(PooledByteBufAllocator.DEFAULT);
     if (tls.isPresent()) {
       tls.get().setHandshakeTimeoutMillis(OPEN_TIMEOUT.toMillis());
+      // Pending requests fail only once the channel has closed, and a silent peer takes no
+      // farewell.
+      tls.get().setCloseNotifyFlushTimeoutMillis(CLOSE_TIMEOUT.toMillis());
       // Encrypts each shard into one buffer, instead of one buffer for each record of 16 KiB.
       tls.get().setWrapDataSize(0);
       channel.pipeline().addLast(tls.get());

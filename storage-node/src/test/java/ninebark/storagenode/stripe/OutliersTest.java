@@ -92,6 +92,13 @@ class OutliersTest {
   }
 
   @Test
+  void a_machine_that_hangs_takes_the_place_of_one_that_was_slow_before() {
+    stall(1_200, 0, 1, 2);
+    stall(1_200, 4, 5, 6);
+    assertThat(excluded()).containsExactly(4, 5, 6, 7);
+  }
+
+  @Test
   void a_single_server_excludes_only_the_slow_drives() {
     tree = FailureDomains.ofServer(disks);
     stall(2_000, 4, 6);

@@ -124,6 +124,19 @@ public record BodyWriter(Backend backend) {
     }
   }
 
+  /**
+   * Refuses an upload that needs stripes while the disks are overloaded. It must be called before
+   * the request has any effect.
+   *
+   * @throws ninebark.gateway.http.error.S3Exception {@code SlowDown}
+   */
+  public void checkLoad(Payload payload) {
+    if (payload.decodedLength().orElse(Long.MAX_VALUE) > Limits.INLINE_BYTES
+        && backend.stripes().isOverloaded()) {
+      throw S3Error.SLOW_DOWN.exception();
+    }
+  }
+
   public long checkedLength(long length) {
     if (length > backend.limits().maxPutBytes()) {
       throw S3Error.ENTITY_TOO_LARGE

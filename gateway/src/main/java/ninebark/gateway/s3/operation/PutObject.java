@@ -42,6 +42,7 @@ record PutObject(Backend backend) implements Operation {
 
   @Override
   public S3Response handle(S3Request request) throws IOException {
+    new BodyWriter(backend).checkLoad(request.payload());
     if (ExtractArchive.isRequested(request)) {
       return new ExtractArchive(backend).handle(request);
     }

@@ -32,6 +32,7 @@ record UploadPart(Backend backend) implements Operation {
     int number = RequestedUpload.partNumber(request);
     var clientDigests = ClientDigests.of(request.headers(), request.payload());
     new BodyWriter(backend).checkLength(request.payload());
+    new BodyWriter(backend).checkLoad(request.payload());
     var upload = RequestedUpload.find(request, backend);
     QuotaCheck.checkEarly(
         backend,
