@@ -134,13 +134,7 @@ final class StoreWorkers {
             garbageCollector(
                 nearlyFull.isPresent() ? nearlyFull.get() : GarbageCollector.EarlyErasure.NONE));
     ledger = resources.add(new LedgerBuilder(core.index(), scrubber::clientsAreBusy, clock));
-    garbageCollector.setHold(
-        new SnapshotHold(
-            core.index(),
-            snapshots,
-            config.snapshots().interval(),
-            config.garbageCollection().grace(),
-            this::diskStates));
+
     rules = new DocumentRules(core.index(), config.tiering());
     lifecycle =
         resources.add(
@@ -357,6 +351,12 @@ final class StoreWorkers {
     return new GarbageCollector(
         core.index(),
         stripes,
+        new SnapshotHold(
+            core.index(),
+            snapshots,
+            config.snapshots().interval(),
+            config.garbageCollection().grace(),
+            this::diskStates),
         early,
         clock,
         config.garbageCollection(),

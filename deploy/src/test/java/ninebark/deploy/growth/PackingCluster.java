@@ -289,6 +289,7 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
     return new GarbageCollector(
             index,
             stripes,
+            GarbageCollector.Hold.NONE,
             GarbageCollector.EarlyErasure.NONE,
             () -> now,
             GarbageCollectionConfig.DEFAULT,

@@ -107,6 +107,8 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
 
   /** Decides which garbage is kept although its grace time is over. */
   public interface Hold {
+    Hold NONE = () -> Long.MAX_VALUE;
+
     /** Returns the time of the index's clock from which on garbage is kept. */
     long sinceMillis() throws IOException;
   }
@@ -122,6 +124,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   private final Index index;
   private final Stripes stripes;
   private final EarlyErasure early;
+  private final Hold hold;
   private final StoreClock clock;
   private final GarbageCollectionConfig config;
   private final LongConsumer gcWatermarkRaised;
@@ -146,8 +149,6 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   /** Written before the worker starts, as is the next field. */
   private BooleanSupplier isBackgroundLeader = () -> false;
 
-  private Hold hold = () -> Long.MAX_VALUE;
-
   /** The time since which this process has had garbage to erase that is still there. */
   private volatile Optional<Instant> dueSince = Optional.empty();
 
@@ -163,6 +164,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   public GarbageCollector(
       Index index,
       Stripes stripes,
+      Hold hold,
       EarlyErasure early,
       StoreClock clock,
       GarbageCollectionConfig config,
@@ -171,6 +173,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     this.index = index;
     this.stripes = stripes;
     this.early = early;
+    this.hold = hold;
     this.clock = clock;
     this.config = config;
     this.gcWatermarkRaised = gcWatermarkRaised;
@@ -184,11 +187,6 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
             dueSince
                 .map(since -> Backlog.since(since, clock.instant(), ALLOWED_TIME))
                 .orElse(Backlog.NONE));
-  }
-
-  /** Sets what keeps garbage beyond its grace time; called before {@link #start}. */
-  public void setHold(Hold hold) {
-    this.hold = hold;
   }
 
   /**

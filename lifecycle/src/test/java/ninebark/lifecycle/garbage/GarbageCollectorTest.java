@@ -81,10 +81,12 @@ class GarbageCollectorTest {
   private Instant unusedBefore = Instant.EPOCH;
   private final List<Long> erasedBytes = new ArrayList<>();
   private final List<Long> gcWatermarks = new ArrayList<>();
+  private GarbageCollector.Hold hold = GarbageCollector.Hold.NONE;
   private final GarbageCollector garbageCollector =
       new GarbageCollector(
           counting,
           disk.stripes(),
+          () -> this.hold.sinceMillis(),
           new GarbageCollector.EarlyErasure() {
             @Override
             public boolean isNeeded() {
@@ -143,9 +145,9 @@ class GarbageCollectorTest {
             new Command.CreateBucket(SnapshotNames.BUCKET, new AccountId("b"), "us-east-1"));
     var snapshots = ((Reply.CreateBucket.Created) created).bucket().id();
     var disks = new ArrayList<DiskStatus>();
-    garbageCollector.setHold(
+    hold =
         new SnapshotHold(
-            index, Optional.empty(), Duration.ofMinutes(10), Duration.ofMinutes(15), () -> disks));
+            index, Optional.empty(), Duration.ofMinutes(10), Duration.ofMinutes(15), () -> disks);
     index.submit(HostileCommands.put(snapshots, "manifests/%015d".formatted(now.toEpochMilli())));
     store("key", 1);
     store("key", 2);
