@@ -212,6 +212,8 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       earlyPass.attempt();
     } else {
       dueSince = Optional.empty();
+      passes.forEach(pass -> pass.rounds.standBy());
+      earlyPass.rounds.standBy();
     }
     return interval();
   }

@@ -206,17 +206,33 @@ final class DiskScrub implements Worker.Owner {
 
   private void loop() throws InterruptedException {
     control.await(startDelay);
+    boolean hasFollowed = false;
     while (!control.isClosed()) {
       applyAdopted();
       applyStart();
-      if (mustWait()) {
+      if (!control.isBackgroundLeader()) {
+        hasFollowed = true;
+        rounds.standBy();
         control.await(RETRY_INTERVAL);
+      } else if (mustWait()) {
+        control.await(RETRY_INTERVAL);
+      } else if (hasFollowed) {
+        hasFollowed = false;
+        control.await(isRequested ? Duration.ZERO : takeOverDelay());
       } else if (progress.isDone()) {
         waitForNextPass();
       } else if (!rounds.attempt(this::checkPage)) {
         control.await(RETRY_INTERVAL);
       }
     }
+  }
+
+  /**
+   * Returns this disk's part of the delay of a start. The leader often changes because a machine
+   * has failed, and clients would then notice if all disks began with a batch at the same moment.
+   */
+  private Duration takeOverDelay() {
+    return startDelay.multipliedBy(Math.floorMod(id.hashCode(), 100)).dividedBy(100);
   }
 
   private void applyAdopted() {

@@ -125,6 +125,23 @@ class DiskScrubTest {
   }
 
   @Test
+  void a_failure_is_no_longer_reported_once_another_process_scrubs() throws Exception {
+    fill(10);
+    cluster.listener =
+        (_, _, _) -> {
+          throw new IllegalStateException("planted");
+        };
+    var scrub = scrub(ScrubProgress.first(id, now), 0, Optional.empty());
+    var worker = scrub.workers().getFirst();
+    runUntil(
+        scrub,
+        () -> {
+          isBackgroundLeader.set(worker.status().failedCount() == 0);
+          return !isBackgroundLeader.get() && worker.status().failure().isEmpty();
+        });
+  }
+
+  @Test
   void all_damage_is_found_in_one_pass() throws Exception {
     fill(200);
     Set<ShardKey> damaged = new HashSet<>();

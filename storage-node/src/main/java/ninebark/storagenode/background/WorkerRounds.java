@@ -92,6 +92,13 @@ public final class WorkerRounds implements Worker {
     return false;
   }
 
+  /**
+   * Forgets a failure, because another process has taken the work over, so no round will follow.
+   */
+  public void standBy() {
+    state = new State(state.roundCount, state.failedCount, 0, Optional.empty());
+  }
+
   /** Records and logs a failed round, unless the worker is being stopped. */
   private void recordFailure(String reason) {
     if (!isClosing.getAsBoolean()) {

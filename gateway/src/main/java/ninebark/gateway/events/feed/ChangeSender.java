@@ -116,6 +116,7 @@ public final class ChangeSender implements Worker.Owner, AutoCloseable {
 
   /** Forgets what it knows of the consumers, because another process sends the changes. */
   void pause() {
+    rounds.standBy();
     waiting = 0;
     deliveries.values().removeIf(delivery -> !delivery.isRunning());
   }
