@@ -84,6 +84,7 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
+import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
 
@@ -118,6 +119,8 @@ final class StoreAdmin {
   final StatusCollector status;
   final HttpServer listener;
   final Readiness readiness;
+
+  private volatile int absentVoterCount;
 
   StoreAdmin(Store.Inputs inputs, StoreData data, StoreWorkers workers, StoreGateway s3)
       throws IOException, ConfigException {
@@ -336,7 +339,20 @@ final class StoreAdmin {
     }
     return data.mirrors()
         .map(others -> 1 + others.disks().size())
-        .orElse(Math.max(1, PartitionPlacement.replicaCount(machines().voterCount())));
+        .orElse(
+            Math.max(
+                1, PartitionPlacement.replicaCount(machines().voterCount()) - absentVoterCount));
+  }
+
+  /** Asks for the state of the replicas, and notes how many hold no current copy of the index. */
+  private List<IndexMembers.Member> replicas(MemberBackend cluster) throws IOException {
+    var all = cluster.indexMembers.list(StatusCollector.INTERVAL);
+    long onlineCount =
+        all.stream()
+            .filter(one -> one.sinceLastResponse().compareTo(IndexMembers.MAX_SILENCE) < 0)
+            .count();
+    absentVoterCount = (int) Math.max(0, machines().voterCount() - onlineCount);
+    return all;
   }
 
   private StatusCollector statusCollector() {
@@ -346,8 +362,7 @@ final class StoreAdmin {
             data.disks,
             data::nodes,
             this::configuredClasses,
-            data.cluster()
-                .map(cluster -> () -> cluster.indexMembers.list(StatusCollector.INTERVAL)),
+            data.cluster().map(cluster -> () -> replicas(cluster)),
             () -> machines().replicas(),
             data.index::stall,
             this::slowParts,

@@ -94,6 +94,9 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   /** The schemes that no storage class uses, and that had data at the last check. */
   private volatile Set<Scheme> earlierSchemes = Set.of();
 
+  /** All schemes that no storage class used at the last check. */
+  private volatile Set<Scheme> examinedSchemes = Set.of();
+
   /**
    * @param scrubber supplies the failure statistics
    * @param stripeBytes the maximum size of a stripe
@@ -241,14 +244,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
    */
   private void findEarlierSchemes() {
     var map = snapshot().map();
-    var unused = new HashSet<Scheme>();
-    map.activeGroups().forEach(group -> unused.add(group.scheme()));
-    for (var one : classes.configured().values()) {
-      if (one instanceof StorageClasses.StorageClass.Available(var upload, var longTerm, _)) {
-        unused.remove(upload.scheme());
-        unused.remove(longTerm.scheme());
-      }
-    }
+    var unused = unusedSchemes(map);
     try {
       if (unused.isEmpty()) {
         earlierSchemes = Set.of();
@@ -271,8 +267,27 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
       }
     } catch (IOException offline) {
       // The last result stays, and 'status' reports the index.
+      // A code that was just in use counts as holding data.
       LOG.debug("the codes of the stored data cannot be read now", offline);
+      earlierSchemes =
+          unused.stream()
+              .filter(
+                  scheme -> earlierSchemes.contains(scheme) || !examinedSchemes.contains(scheme))
+              .collect(Collectors.toSet());
     }
+    examinedSchemes = unused;
+  }
+
+  private Set<Scheme> unusedSchemes(ClusterMap map) {
+    var unused = new HashSet<Scheme>();
+    map.activeGroups().forEach(group -> unused.add(group.scheme()));
+    for (var one : classes.configured().values()) {
+      if (one instanceof StorageClasses.StorageClass.Available(var upload, var longTerm, _)) {
+        unused.remove(upload.scheme());
+        unused.remove(longTerm.scheme());
+      }
+    }
+    return unused;
   }
 
   /** Logs each storage class that falls below its goal or reaches it again. */
@@ -330,6 +345,12 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
    * Returns the figures for {@code status}, which are calculated again if the store has changed.
    */
   public synchronized DurabilityStatus status() {
+    // After a change of codes, the new parity must not be promised for data in the old codes.
+    // A cluster reports that data in its MemberStatus, because its index may be slow.
+    var map = snapshot().map();
+    if (map.domains().isSingleServer() && !unusedSchemes(map).equals(examinedSchemes)) {
+      findEarlierSchemes();
+    }
     var now = snapshot();
     return recent
         .filter(last -> last.basis.equals(basis(now)))

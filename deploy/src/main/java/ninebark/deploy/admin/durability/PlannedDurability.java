@@ -2,6 +2,7 @@ package ninebark.deploy.admin.durability;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -62,13 +63,19 @@ public record PlannedDurability(
   public static PlannedDurability of(
       ClusterPlan.Standard standard, NinebarkConfig config, Drives drives, boolean hasAzs) {
     var map = standard.map();
-    var disks =
-        map.disks().stream()
-            .map(
-                disk ->
-                    new Rebuilds.Disk(
-                        disk.deviceClass(), drives.deviceClass, drives.bytes, drives.freeBytes))
-            .toList();
+    long largestBytes =
+        map.disks().stream().mapToLong(disk -> disk.drive().capacityBytes()).max().orElse(0);
+    var disks = new ArrayList<Rebuilds.Disk>();
+    for (var disk : map.disks()) {
+      // The figures describe the largest drive, and a smaller drive has less room for its data.
+      double share = largestBytes == 0 ? 1 : (double) disk.drive().capacityBytes() / largestBytes;
+      disks.add(
+          new Rebuilds.Disk(
+              disk.deviceClass(),
+              drives.deviceClass,
+              (long) (share * drives.bytes),
+              (long) (share * drives.freeBytes)));
+    }
     var rebuild =
         new MeasuredRebuild(
             drives.deviceClass, (long) drives.rebuildBytesPerSecond, Duration.ofSeconds(1));

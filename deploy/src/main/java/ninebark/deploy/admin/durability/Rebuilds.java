@@ -168,7 +168,8 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
     others.removeIf(disk -> !disk.label.equals(failed.label) || disk.freeBytes == 0);
     boolean isTakenOver =
         others.size() >= scheme.n()
-            && others.stream().mapToLong(Disk::freeBytes).sum() >= failed.bytes;
+            && others.stream().mapToLong(Disk::freeBytes).sum() >= failed.bytes
+            && canSpread(failed, others, scheme);
     return new MissingTime(
         detection,
         isTakenOver ? Duration.ZERO : replacement,
@@ -176,6 +177,18 @@ record Rebuilds(List<Disk> disks, Map<DeviceClass, MeasuredRebuild> measured) {
         cluster
             .map(rate -> bytesPerSecond(failed, scheme, rate, isTakenOver))
             .orElseGet(() -> bytesPerSecond(failed)));
+  }
+
+  /**
+   * Returns true if the other disks can hold all data without two shards of a stripe on one disk.
+   * The free space of a disk that has a shard of every stripe does not help, however large it is.
+   */
+  private static boolean canSpread(Disk failed, List<Disk> others, Scheme scheme) {
+    long positionBytes = (failed.bytes + others.stream().mapToLong(Disk::bytes).sum()) / scheme.n();
+    return others.stream()
+            .mapToLong(disk -> Math.min(disk.bytes + disk.freeBytes, positionBytes))
+            .sum()
+        >= positionBytes * scheme.n();
   }
 
   /** Returns the time in which a new AZ gets the shards of a destroyed one. */

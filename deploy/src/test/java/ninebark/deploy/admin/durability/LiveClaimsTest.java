@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import ninebark.metadata.AccountId;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.BucketName;
 import ninebark.metadata.Command;
+import ninebark.metadata.Index;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.storagenode.ClusterMap;
@@ -38,6 +40,8 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.DeviceClass;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LiveClaimsTest {
   private static final long YEAR = Duration.ofHours(8766).toMillis();
@@ -434,5 +438,55 @@ class LiveClaimsTest {
       assertThat(view.text(false))
           .contains("BELOW THE GOAL", "5 disks failed in 10.0 disk-years", "nines with AZ loss");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "100, 0, false",
+    "50, 1000, false",
+    "50, 1950, false",
+    "50, 2000, true",
+    "0, 2000, true"
+  })
+  void a_small_fifth_drive_takes_over_only_what_fits(
+      long bytes, long freeBytes, boolean takesOver) {
+    var drives =
+        new ArrayList<>(
+            Collections.nCopies(
+                4, new Rebuilds.Disk(Optional.empty(), DeviceClass.HDD, 2000, 6000)));
+    drives.add(new Rebuilds.Disk(Optional.empty(), DeviceClass.HDD, bytes, freeBytes));
+    var time =
+        new Rebuilds(drives, Map.of())
+            .missingTime(Scheme.rs(2, 2), Optional.empty(), Duration.ZERO, Duration.ofDays(1));
+    assertThat(time.replacement().isZero()).isEqualTo(takesOver);
+  }
+
+  @Test
+  void
+      the_first_status_after_a_change_of_codes_counts_the_old_code_unless_it_is_known_to_be_empty() {
+    var offline =
+        (Index)
+            Proxy.newProxyInstance(
+                Index.class.getClassLoader(),
+                new Class<?>[] {Index.class},
+                (_, _, _) -> {
+                  throw new IOException("the index does not respond");
+                });
+    var counted = new ArrayList<Set<Scheme>>();
+    try (var live =
+        new DurabilityMonitor(
+            earlier -> {
+              counted.add(earlier);
+              return snapshot(NOTHING);
+            },
+            StorageClasses.of(Map.of("STANDARD", Scheme.rs(5, 3))),
+            CONFIG,
+            offline,
+            new AllBuckets(offline, List::of),
+            4 << 20,
+            new SimpleMeterRegistry())) {
+      var _ = live.status();
+    }
+    assertThat(counted.getLast()).containsExactly(Scheme.rs(6, 2));
   }
 }
