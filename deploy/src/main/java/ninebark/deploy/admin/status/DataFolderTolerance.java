@@ -96,6 +96,22 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
                         Amounts.count(limit.driveCount + 1, "drive"), limit.loss, limit.remedy));
   }
 
+  /**
+   * Returns a note if a failure that loses no data would keep a single server from starting. The
+   * server trusts a mirror only while it can read more than half of its drives.
+   */
+  Optional<Finding> manualRecovery(Collection<GroupTolerance> kinds) {
+    if (!hasDataOnDisk(ShareReport.SINGLE_SERVER)) {
+      return Optional.empty();
+    }
+    var tree = snapshot.map().domains();
+    long fatalCount =
+        Math.max(
+            1, soundDisks().map(tree::driveName).distinct().count() - tree.drives().size() / 2);
+    return Optional.of(FindingText.START_NEEDS_RECOVERY.with(Amounts.count(fatalCount, "drive")))
+        .filter(_ -> kinds.stream().anyMatch(one -> remainingRedundancy(one) >= fatalCount));
+  }
+
   private Optional<Limit> limit() {
     var index =
         indexLimit()
@@ -127,16 +143,33 @@ record DataFolderTolerance(StatusSnapshot snapshot) {
               .groups(snapshot.trouble().partitions())
               .filter(
                   group ->
-                      group.all().stream().filter(one -> hasDataOnDisk(one.name())).count()
-                          > minority(group))
-              .map(DataFolderTolerance::minority)
+                      group.all().stream()
+                              .filter(one -> one.isOnline() && failsWithDrive(one.name()))
+                              .count()
+                          > spareReplicas(group))
+              .map(DataFolderTolerance::spareReplicas)
               .min(Comparator.naturalOrder());
-      case Replicas.Unavailable _ -> Optional.empty();
+      case Replicas.Unavailable _ ->
+          Optional.of(0)
+              .filter(_ -> keys().shares().keySet().stream().anyMatch(this::failsWithDrive));
     };
   }
 
-  private static int minority(Replicas.Reported group) {
-    return (group.all().size() - 1) / 2;
+  private static int spareReplicas(Replicas.Reported group) {
+    int onlineCount = (int) group.all().stream().filter(Replicas.Replica::isOnline).count();
+    return Math.max(0, onlineCount - group.all().size() / 2 - 1);
+  }
+
+  /**
+   * Returns true if a member's data folder is on one of its drives, which may be its only drive.
+   */
+  private boolean failsWithDrive(String machine) {
+    return hasDataOnDisk(machine)
+        || (report(machine).filter(report -> !report.hasDrives()).isPresent()
+            && snapshot.map().domains().drives().stream()
+                    .filter(drive -> drive.folders().getFirst().node().equals(machine))
+                    .count()
+                == 1);
   }
 
   /** Each member of a cluster has the whole key, so only a single server depends on its shares. */

@@ -310,6 +310,10 @@ enum FindingText {
       Level.OK,
       "fewer disks may fail than the code allows, because a data folder is on one of them: the failure of {2 drives} can lose {the root key}",
       "{ninebark keys root backup FILE}"),
+  START_NEEDS_RECOVERY(
+      Level.OK,
+      "after the failure of {2 drives}, including the drive with the data folder, no data is lost, but the server does not start by itself",
+      "in that case, run 'ninebark recover index'; to avoid it, keep the data folder on a drive of its own"),
   CERTIFICATE_EXPIRED(
       Level.CRITICAL,
       "the TLS certificate has expired: clients refuse to connect",

@@ -95,6 +95,7 @@ final class Findings {
     kinds.values().forEach(all::redundancy);
     all.found.addAll(snapshot.dataFolders().gaps());
     snapshot.dataFolders().explanation(kinds.values()).ifPresent(all.found::add);
+    snapshot.dataFolders().manualRecovery(kinds.values()).ifPresent(all.found::add);
     if (!snapshot.hasLocalDisks()) {
       all.azFailures();
       all.nodes.lackOfRoom().ifPresent(all.found::add);

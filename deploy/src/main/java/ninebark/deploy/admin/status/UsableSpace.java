@@ -29,8 +29,10 @@ final class UsableSpace {
   private static final class Space {
     final long capacityBytes;
     long freeBytes;
+    long liveBytes;
 
-    Space(long capacityBytes, long freeBytes) {
+    Space(long capacityBytes, long freeBytes, long liveBytes) {
+      this.liveBytes = liveBytes;
       this.capacityBytes = capacityBytes;
       this.freeBytes = freeBytes;
     }
@@ -45,7 +47,9 @@ final class UsableSpace {
       var status = snapshot.disk(place.disk()).status();
       long parts = tree.drive(place.disk()).spaceDivisor(place, status.capacityBytes());
       long free = status.state() == DiskState.FULL ? 0 : status.freeBytes();
-      disks.put(place.disk(), new Space(status.capacityBytes() / parts, free / parts));
+      disks.put(
+          place.disk(),
+          new Space(status.capacityBytes() / parts, free / parts, status.liveBytes()));
     }
   }
 
@@ -65,7 +69,12 @@ final class UsableSpace {
     while (!open.isEmpty()) {
       var group = GroupChoice.choose(open, this::usage, random);
       long bytes = Math.min(step, room(group));
-      spaces(group).forEach(space -> space.freeBytes -= bytes);
+      spaces(group)
+          .forEach(
+              space -> {
+                space.freeBytes -= bytes;
+                space.liveBytes += bytes;
+              });
       filled += bytes;
       if (bytes < step) {
         open.removeIf(other -> other.id().value() == group.id().value());
@@ -82,8 +91,9 @@ final class UsableSpace {
     return spaces(group).mapToLong(space -> space.freeBytes).min().orElse(0);
   }
 
+  /** Uploads choose by the shards on a disk, whatever else takes its space. */
   private double usage(DiskId disk) {
     var space = disks.get(disk);
-    return space == null ? 0 : 1 - (double) space.freeBytes / Math.max(1, space.capacityBytes);
+    return space == null ? 0 : (double) space.liveBytes / Math.max(1, space.capacityBytes);
   }
 }

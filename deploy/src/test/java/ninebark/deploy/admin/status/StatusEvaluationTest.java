@@ -881,20 +881,21 @@ class StatusEvaluationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 2", "2, 1", "3, 1"})
-  void disks_that_hold_a_majority_of_the_index_may_not_fail_together(int count, int mayFail) {
+  @CsvSource({"1, true, 0, 2", "2, true, 0, 1", "3, true, 0, 1", "1, true, 1, 0", "3, false, 0, 1"})
+  void disks_that_hold_a_majority_of_the_index_may_not_fail_together(
+      int count, boolean hasDrives, int silentHours, int mayFail) {
     var reports = new HashMap<String, ShareReport>();
     for (int i = 1; i <= 3; i++) {
-      replica("index-" + i, "az-" + i, i == 1, Duration.ZERO);
+      replica("node-" + i, "az-" + i, i == 1, Duration.ofHours(i == 3 ? silentHours : 0));
       reports.put(
-          "index-" + i,
+          "node-" + i,
           new ShareReport(
-              true,
+              hasDrives,
               1,
               2,
               Map.of(),
               Set.of(),
-              i <= count ? Optional.of("a") : Optional.empty(),
+              i <= count && hasDrives ? Optional.of("a") : Optional.empty(),
               Optional.empty()));
     }
     trouble =
