@@ -269,8 +269,13 @@ public final class Joining implements MemberPort.Handler {
       throw unknown;
     } catch (IOException offline) {
       return MemberReply.notYet(
-          "its port %d cannot be reached: %s"
-              .formatted(Machine.joinAddress(address).getPort(), Failures.describe(offline)));
+          "its port %d cannot be reached: %s%s"
+              .formatted(
+                  Machine.joinAddress(address).getPort(),
+                  Failures.describe(offline),
+                  peer instanceof MemberPort.Peer.WithToken
+                      ? "; a single server forgets its tokens when it stops, so make a new token if you have restarted it"
+                      : ""));
     }
   }
 
