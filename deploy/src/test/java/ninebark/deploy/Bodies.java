@@ -11,13 +11,13 @@ import java.util.SplittableRandom;
  * Reproducible object bodies: the same seed gives the same bytes, so every byte read can be
  * verified.
  */
-final class Bodies {
+public final class Bodies {
   /** A phrase in each line of {@link #text}. */
   static final String TEXT_PHRASE = "GET /photos/";
 
   private Bodies() {}
 
-  static byte[] of(long seed, int length) {
+  public static byte[] of(long seed, int length) {
     var bytes = new byte[length];
     new SplittableRandom(seed).nextBytes(bytes);
     return bytes;

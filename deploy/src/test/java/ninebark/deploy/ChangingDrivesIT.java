@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Removes and exchanges the drives of a server, and then destroys as many as {@code status} allows.
  * Each drive is a file system of its own, and the last drive has the data folder.
  */
+@Tag("soak")
 class ChangingDrivesIT {
   @TempDir Path folder;
   private final List<Path> drives = new ArrayList<>();

@@ -8,13 +8,14 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine;
 
 /** Runs commands in this process. */
-final class CommandOutput {
+public final class CommandOutput {
   private CommandOutput() {}
 
   /** Runs a command and returns what it prints. */
@@ -34,6 +35,10 @@ final class CommandOutput {
             .setErr(new PrintWriter(out))
             .execute(arguments.toArray(String[]::new));
     return exitCode + " " + out;
+  }
+
+  public static void recoverIndex(Path config) {
+    succeed(new RecoverCommand(), "index", "--config=" + config);
   }
 
   /** Runs a command that must succeed. */

@@ -11,7 +11,7 @@ import ninebark.deploy.setup.config.NinebarkConfig;
  * Lets a test change settings that have no key in the configuration file, such as the length of a
  * stripe.
  */
-final class InternalSettings {
+public final class InternalSettings {
   private InternalSettings() {}
 
   /**
@@ -19,7 +19,7 @@ final class InternalSettings {
    *
    * @param path the names of the nested components, such as {@code stripes.internal.stripeBytes}
    */
-  static NinebarkConfig with(NinebarkConfig config, String path, Object value)
+  public static NinebarkConfig with(NinebarkConfig config, String path, Object value)
       throws ReflectiveOperationException {
     return (NinebarkConfig) replace(config, path, value);
   }

@@ -11,14 +11,14 @@ import java.util.List;
  * Mounts file systems that are visible only to the store under test, and disappear when it ends.
  * Needs root, or a kernel that allows user namespaces.
  */
-final class Mounts {
+public final class Mounts {
   private Mounts() {}
 
   /**
    * Returns a command prefix that runs a shell script with private mounts before the command
    * itself.
    */
-  static List<String> running(String script) {
+  public static List<String> running(String script) {
     var command = new ArrayList<>(List.of("unshare", "--mount"));
     if (!isRoot()) {
       command.add("--map-root-user");

@@ -2,6 +2,7 @@ package ninebark.deploy.process;
 
 import java.util.Map;
 import ninebark.deploy.admin.status.KeyStatus;
+import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.client.LocalClient;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.CurrentClusterMap;
@@ -38,6 +39,10 @@ public record StoreParts(Store store) {
 
   public Map<String, AdminEndpoint> endpoints() {
     return store.admin.endpoints(Map.of());
+  }
+
+  public RootKey rootKey() {
+    return store.admin.data.rootKey;
   }
 
   public KeyStatus keys() {

@@ -1,0 +1,119 @@
+package ninebark.deploy.owner;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import ninebark.deploy.admin.status.Finding;
+import ninebark.gateway.services.admin.AdminJson;
+import tools.jackson.databind.JsonNode;
+
+/** The document behind {@code ninebark status}, which is all that the owner knows of the store. */
+record Status(JsonNode json) {
+
+  List<Finding> findings() {
+    return json.required("findings")
+        .valueStream()
+        .map(one -> AdminJson.read(one.toString(), Finding.class))
+        .toList();
+  }
+
+  List<Finding> warnings() {
+    return findings().stream().filter(one -> one.level() != Finding.Level.OK).toList();
+  }
+
+  boolean says(String text) {
+    return findings().stream().anyMatch(one -> one.what().contains(text));
+  }
+
+  private JsonNode standard() {
+    return json.required("classes")
+        .valueStream()
+        .filter(one -> one.required("names").toString().contains("\"STANDARD\""))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  int drivesThatMayFail() {
+    return standard().requiredAt("/tolerance/remainingRedundancy").asInt();
+  }
+
+  /** Each machine of the model is an AZ of its own. */
+  List<String> machinesThatMayFail() {
+    var azs =
+        json.required("azs")
+            .valueStream()
+            .filter(az -> isCluster() && az.required("mayFail").asBoolean())
+            .map(az -> az.required("az"))
+            .toList();
+    return json.required("nodes")
+        .valueStream()
+        .filter(node -> azs.contains(node.required("az")))
+        .map(node -> node.required("node").asString())
+        .toList();
+  }
+
+  List<String> machinesIn(String az) {
+    return json.required("nodes")
+        .valueStream()
+        .filter(node -> node.required("az").asString().equals(az))
+        .map(node -> node.required("node").asString())
+        .toList();
+  }
+
+  /**
+   * Returns true if a note says that the start needs a command after the loss of so many drives,
+   * among them that of the data folder.
+   */
+  boolean announcesRecoveryAfter(int driveCount) {
+    return IntStream.rangeClosed(1, driveCount)
+        .anyMatch(count -> says("after the failure of " + count + " drive"));
+  }
+
+  boolean isCluster() {
+    return !json.required("hasLocalDisks").asBoolean();
+  }
+
+  boolean acceptsWrites() {
+    return standard().requiredAt("/tolerance/acceptsWrites").asBoolean();
+  }
+
+  boolean isMovingData() {
+    return json.requiredAt("/work/movingGroups").asInt() > 0;
+  }
+
+  long usableBytes() {
+    return standard().required("usableBytes").asLong();
+  }
+
+  record Disk(String id, Path folder, boolean isOffline) {
+    boolean isOn(Volume drive) {
+      return folder.startsWith(drive.path());
+    }
+  }
+
+  List<Disk> disks() {
+    return json.required("disks")
+        .valueStream()
+        .map(
+            disk ->
+                new Disk(
+                    disk.required("disk").asString(),
+                    Path.of(disk.requiredAt("/drive/folder").asString()),
+                    disk.required("state").asString().equalsIgnoreCase("offline")))
+        .toList();
+  }
+
+  @Override
+  public String toString() {
+    return "%s on %d disks, %d drives and the machines %s may fail%s"
+        .formatted(
+            standard().required("scheme").asString(),
+            disks().size(),
+            drivesThatMayFail(),
+            machinesThatMayFail(),
+            findings().stream()
+                .map(one -> "\n    %s %s -> %s".formatted(one.level(), one.what(), one.remedy()))
+                .collect(Collectors.joining()));
+  }
+}
