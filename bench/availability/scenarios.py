@@ -39,7 +39,7 @@ def scenario(store, name):
     was_calm = load.calm(now() - CALM / 2, 20) is not None
     order = roles(store)
     victim, other = order[role == "follower"], order[2]
-    run = {"name": name, "split": options.split, "setting": options.setting, "clock": time.strftime("%T"),
+    run = {"name": name, "split": store.is_split, "setting": options.setting, "clock": time.strftime("%T"),
            "victim": victim, "other": other, "asked": next(m for m in order if m not in (victim, other)),
            "healthy": [m for m in MACHINES if m != victim or fault in ALL_HEALTHY],
            "leader": store.leader(), "background": store.leader("background"), "was_calm": was_calm, "was_whole": was_whole}

@@ -13,7 +13,7 @@ HEALTH_TIMEOUT = 2
 
 
 class Store:
-    index_drive, warm_seconds, last_victim = "index", 2, None
+    index_drive, warm_seconds, last_victim, is_split = "index", 2, None, False
 
     def __init__(self, options, results):
         self.options, self.results, self.processes = options, results, {}
@@ -113,6 +113,7 @@ class Ninebark(Store):
 
     def split_index(self):
         """Gives each of two partitions half of the writes. One gets the listings, and the other the reads."""
+        self.is_split = True
         print(sh(f"{on(1)} {self.command('index split')} {BUCKET[1:]}/new/8 --data={drive(1, 'index')}"))
 
     def status(self, machine):
