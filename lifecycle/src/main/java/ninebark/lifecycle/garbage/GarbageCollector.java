@@ -212,8 +212,8 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
       earlyPass.attempt();
     } else {
       dueSince = Optional.empty();
-      passes.forEach(pass -> pass.rounds.standBy());
-      earlyPass.rounds.standBy();
+      passes.forEach(pass -> pass.rounds.clearFailure());
+      earlyPass.rounds.clearFailure();
     }
     return interval();
   }

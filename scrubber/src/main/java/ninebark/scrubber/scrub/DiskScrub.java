@@ -206,19 +206,19 @@ final class DiskScrub implements Worker.Owner {
 
   private void loop() throws InterruptedException {
     control.await(startDelay);
-    boolean hasFollowed = false;
+    boolean mustStagger = true;
     while (!control.isClosed()) {
       applyAdopted();
       applyStart();
       if (!control.isBackgroundLeader()) {
-        hasFollowed = true;
-        rounds.standBy();
+        mustStagger = true;
+        rounds.clearFailure();
         control.await(RETRY_INTERVAL);
       } else if (mustWait()) {
         control.await(RETRY_INTERVAL);
-      } else if (hasFollowed) {
-        hasFollowed = false;
-        control.await(isRequested ? Duration.ZERO : takeOverDelay());
+      } else if (mustStagger) {
+        mustStagger = false;
+        control.await(isRequested ? Duration.ZERO : staggerDelay());
       } else if (progress.isDone()) {
         waitForNextPass();
       } else if (!rounds.attempt(this::checkPage)) {
@@ -228,10 +228,10 @@ final class DiskScrub implements Worker.Owner {
   }
 
   /**
-   * Returns this disk's part of the delay of a start. The leader often changes because a machine
-   * has failed, and clients would then notice if all disks began with a batch at the same moment.
+   * Returns this disk's further delay after a start or a change of the leader. Clients would notice
+   * if all disks began with a batch at the same moment.
    */
-  private Duration takeOverDelay() {
+  private Duration staggerDelay() {
     return startDelay.multipliedBy(Math.floorMod(id.hashCode(), 100)).dividedBy(100);
   }
 
@@ -347,6 +347,8 @@ final class DiskScrub implements Worker.Owner {
       // The pass continues at this shard, because it is not verified.
       throw faults.get(checkedCount).exception();
     }
+    // Beside busy clients, a round can take days.
+    rounds.clearFailure();
     speed.add(bytes, withRest(took, ScrubConfig.LATE_SHARE_PERCENT));
     throttle(bytes, began, took);
   }

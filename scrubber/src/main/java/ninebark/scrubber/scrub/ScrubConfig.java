@@ -11,8 +11,8 @@ import ninebark.storagenode.file.DeviceClass;
  * @param maxBytesPerSecond read rate of one disk while clients are idle; while they are busy, only
  *     what the interval needs
  * @param checkInterval time between the beginnings of two consistency checks
- * @param startDelay time from a start to the first pass; also the age from which a stripe is
- *     expected to be complete
+ * @param startDelay time from a start to the first pass, after which the disks begin one by one
+ *     within the same time again; also the age from which a stripe is expected to be complete
  */
 public record ScrubConfig(
     Duration flashInterval,

@@ -93,9 +93,10 @@ public final class WorkerRounds implements Worker {
   }
 
   /**
-   * Forgets a failure, because another process has taken the work over, so no round will follow.
+   * Forgets a failure, because a long round makes progress again, or because another process has
+   * taken the work over.
    */
-  public void standBy() {
+  public void clearFailure() {
     state = new State(state.roundCount, state.failedCount, 0, Optional.empty());
   }
 

@@ -116,7 +116,7 @@ public final class ChangeSender implements Worker.Owner, AutoCloseable {
 
   /** Forgets what it knows of the consumers, because another process sends the changes. */
   void pause() {
-    rounds.standBy();
+    rounds.clearFailure();
     waiting = 0;
     deliveries.values().removeIf(delivery -> !delivery.isRunning());
   }
