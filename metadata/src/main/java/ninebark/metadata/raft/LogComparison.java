@@ -42,7 +42,8 @@ record LogComparison(String sender, Optional<Commit> commit, Optional<Long> rece
       AppliedPosition last,
       Optional<Long> leaderTerm,
       boolean isComplete,
-      Optional<Long> senderIndex) {
+      Optional<Long> senderIndex,
+      long term) {
     byte[] encode() {
       return RESULT.encode(KEY, this);
     }

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>A reverted replica does not count in elections.</b> A replica is <em>reverted</em> if its
  * log ends before an index that it once knew to be committed. The other members and its machine's
  * drives remember that index. It gets no votes until its log has reached the {@link VoteFloor}, and
- * it votes only for candidates that have.
+ * it votes only for candidates that have, in terms in which it cannot have voted before.
  *
  * <p><b>A replica neither elects nor follows a member that lacks its last committed entry.</b> So
  * Ratis never gets to truncate that entry, or to replace it by a snapshot. If a majority continues
@@ -321,7 +321,8 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
               new AppliedPosition(last.getTerm(), last.getIndex()),
               term.filter(_ -> term.equals(leaderTerm())),
               isComplete,
-              commitIndexOf(request.sender()))
+              commitIndexOf(request.sender()),
+              replica.getInfo().getCurrentTerm())
           .encode();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -452,6 +453,9 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
     var found = VoteFloor.of(others.size() + 1, results);
     if (found.filter(least -> !least.isCertain()).isPresent()) {
       kept.addEmpty(folder.group());
+    }
+    if (found.isPresent()) {
+      hardState.abstain(replica, found.get().term());
     }
     return found;
   }

@@ -13,9 +13,10 @@ import org.apache.ratis.server.protocol.TermIndex;
  * majority, the longest log of the others has that entry. If they are a majority although all
  * members respond, then waiting would not help, and the longest log is the best that is left.
  *
+ * @param term the last term in which the replica may have given a vote that it has forgotten
  * @param isCertain false if committed entries may have been lost on all replicas
  */
-record VoteFloor(TermIndex position, boolean isCertain) {
+record VoteFloor(TermIndex position, long term, boolean isCertain) {
   /**
    * @param memberCount including the reverted replica
    * @param others the results of the members that have responded
@@ -33,7 +34,13 @@ record VoteFloor(TermIndex position, boolean isCertain) {
             .filter(other -> !other.lacksCommit())
             .map(other -> TermIndex.valueOf(other.last().term(), other.last().index()))
             .max(Comparator.naturalOrder());
-    return Optional.of(new VoteFloor(longest.orElse(TermIndex.INITIAL_VALUE), isCertain));
+    long term = others.stream().mapToLong(LogComparison.Result::term).max().orElse(0);
+    // A member that has not responded may be a candidate in the next term.
+    return Optional.of(
+        new VoteFloor(
+            longest.orElse(TermIndex.INITIAL_VALUE),
+            others.size() < memberCount - 1 ? term + 1 : term,
+            isCertain));
   }
 
   boolean isReachedBy(TermIndex last) {

@@ -11,6 +11,7 @@ import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -198,6 +199,16 @@ public final class HardState {
       save(new Saved(term, candidate));
     }
     return term == savedTerm && savedVote.equals(candidate);
+  }
+
+  /** Makes a replica give no further vote up to this term, not even to itself. */
+  public void abstain(RaftServer.Division replica, long term) throws IOException {
+    var _ = saveVote(term, replica.getId().toString());
+    synchronized (replica) {
+      if (replica.getInfo().getCurrentTerm() < term) {
+        RatisInternals.follow(replica, term);
+      }
+    }
   }
 
   private void save(Saved next) throws IOException {

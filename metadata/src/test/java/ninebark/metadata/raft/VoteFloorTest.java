@@ -35,13 +35,17 @@ class VoteFloorTest {
                         new AppliedPosition(1, i),
                         Optional.empty(),
                         i < complete,
-                        Optional.empty()))
+                        Optional.empty(),
+                        i + 1))
             .toList();
 
     var floor = VoteFloor.of(members, others);
 
     assertThat(floor.map(found -> found.isCertain() ? "vote" : "alarm").orElse("wait"))
         .isEqualTo(expected);
+    int silentCount = members - 1 - others.size();
+    floor.ifPresent(
+        found -> assertThat(found.term()).isEqualTo(others.size() + Math.min(1, silentCount)));
     floor.ifPresent(found -> assertThat(found.position().getIndex()).isEqualTo(others.size() - 1));
   }
 }
