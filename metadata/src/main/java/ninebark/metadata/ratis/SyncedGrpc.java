@@ -13,6 +13,9 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
 
 /**
  * Ratis' gRPC transport, which passes the requests between replicas through a {@link
@@ -42,6 +45,12 @@ public final class SyncedGrpc implements RpcType {
     Factory(Parameters parameters) {
       super(parameters);
       this.groups = parameters.getNonNull(GROUPS, HostedGroups.class);
+    }
+
+    @Override
+    public LogAppender newLogAppender(
+        RaftServer.Division leader, LeaderState state, FollowerInfo follower) {
+      return new ResendingAppender(leader, state, follower);
     }
 
     @Override
