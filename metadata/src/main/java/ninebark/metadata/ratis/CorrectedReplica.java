@@ -53,6 +53,9 @@ public final class CorrectedReplica {
   /** Held from a request that changes the log until that change is synced. It is taken first. */
   private final Semaphore writing = new Semaphore(1, true);
 
+  /** Completes when no earlier heartbeat can commit entries any more. Guarded by {@link #turn}. */
+  private CompletableFuture<Void> heartbeats = CompletableFuture.completedFuture(null);
+
   /** The last term in which a candidate lacked entries of this replica. */
   private volatile long outdatedCandidateTerm = -1;
 
@@ -116,7 +119,12 @@ public final class CorrectedReplica {
     guard.admit(request);
     hardState.saveTerm(request.getLeaderTerm());
     if (request.getEntriesCount() == 0) {
-      return inTurn(() -> appends.heartbeat(request, writing.availablePermits() == 0));
+      return inTurn(
+          () -> {
+            var reply = appends.heartbeat(request, writing.availablePermits() == 0);
+            heartbeats = CompletableFuture.allOf(heartbeats, reply).exceptionally(_ -> null);
+            return reply;
+          });
     }
     requireRoom();
     acquire(writing);
@@ -139,7 +147,11 @@ public final class CorrectedReplica {
     requireRoom();
     acquire(writing);
     try {
-      return inTurn(() -> snapshots.receive(replica, request));
+      return inTurn(
+          () -> {
+            heartbeats.join();
+            return snapshots.receive(replica, request);
+          });
     } finally {
       writing.release();
     }

@@ -64,6 +64,7 @@ public final class IncomingSnapshots {
   InstallSnapshotReplyProto receive(
       RaftServer.Division replica, InstallSnapshotRequestProto request) throws IOException {
     requireInstalled(replica);
+    requireApplied(replica);
     var chunk = request.getSnapshotChunk();
     if (chunk.getRequestIndex() == 0) {
       transfer = chunk.getRequestId();
@@ -80,6 +81,16 @@ public final class IncomingSnapshots {
       }
     }
     return reply;
+  }
+
+  /**
+   * An older change of members, if applied later, would overwrite the file with the snapshot's
+   * members.
+   */
+  private static void requireApplied(RaftServer.Division replica) throws IOException {
+    if (replica.getInfo().getLastAppliedIndex() < replica.getRaftLog().getLastCommittedIndex()) {
+      throw CorrectedReplica.refusal(replica, "is still applying earlier entries");
+    }
   }
 
   private Path received() {
