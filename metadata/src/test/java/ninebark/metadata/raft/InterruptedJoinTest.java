@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,29 @@ class InterruptedJoinTest {
     restartJoiner();
     assertThat(getsVote("r3", LATER_TERM, longer)).isFalse();
     assertThat(getsVote("r3", LATER_TERM + 1, longer)).isTrue();
+  }
+
+  /** In 0.2.0 such a joiner resynced, so a restart left the group without a leader for good. */
+  @Test
+  void a_former_member_that_restarts_during_its_join_helps_to_elect_a_leader(@TempDir Path server)
+      throws Exception {
+    var bucket = RaftIndexTest.bucket(group.replica(group.leader()), "before");
+    Files.createFile(
+        Files.createDirectory(server.resolve("started-partitions"))
+            .resolve(founders.id().toString()));
+    var partitions = new PartitionFolders(server, JOINER, _ -> {});
+    try (var members = IndexMembers.connect(founders, TestGroup.PLAINTEXT)) {
+      partitions.createEmpty(founders.id(), members.standing(JOINER));
+    }
+    Files.move(partitions.of(founders.id()), group.folderOf(JOINER));
+    group.startJoining(JOINER);
+    stopSurvivorsDuringJoin();
+    restartJoiner();
+
+    startSurvivors();
+
+    assertThat(group.replica(group.leader()).findBucket("before")).contains(bucket);
+    assertThat(group.panics).isEmpty();
   }
 
   /** An earlier replica with its id may have acknowledged what such a candidate lacks. */

@@ -8,12 +8,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import ninebark.metadata.raft.TestGroup;
 import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -21,12 +25,17 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadRequestTypeProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.rpc.SupportedRpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -52,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class PlainRatisTest {
   private final RaftGroupId group = RaftGroupId.randomId();
+  private final Parameters parameters = new Parameters();
   private HeldStateMachine rows = new HeldStateMachine();
   @TempDir private Path folder;
   private RaftServer server;
@@ -97,8 +107,38 @@ class PlainRatisTest {
   private void start(String members) throws IOException {
     var properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, new NoNetwork());
-    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.ONE_DAY);
+    start(properties, peers(members));
+  }
+
+  /** Lets the replica lead a group in which b responds, and c is offline. */
+  private void lead(AgreeingPeer follower, RpcType transport)
+      throws IOException, ReflectiveOperationException {
+    var properties = new RaftProperties();
+    RaftConfigKeys.Rpc.setType(properties, transport);
+    GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, TimeDuration.ONE_DAY);
+    RaftServerConfigKeys.Rpc.setRequestTimeout(properties, TimeDuration.ONE_MINUTE);
+    RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+    start(
+        properties,
+        peers("abc").stream()
+            .map(
+                peer ->
+                    RaftPeer.newBuilder(peer)
+                        .setAddress(
+                            peer.getId().toString().equals("b")
+                                ? follower.address()
+                                : "127.0.0.1:1")
+                        .build())
+            .toList());
+    timeOut();
+  }
+
+  private void start(RaftProperties properties, List<RaftPeer> members) throws IOException {
+    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
+    RaftServerConfigKeys.setSleepDeviationThreshold(properties, TimeDuration.ONE_DAY);
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, false);
@@ -106,10 +146,11 @@ class PlainRatisTest {
     server =
         RaftServer.newBuilder()
             .setServerId(RaftPeerId.valueOf("a"))
-            .setGroup(RaftGroup.valueOf(group, peers(members)))
+            .setGroup(RaftGroup.valueOf(group, members))
             .setStateMachine(rows)
             .setOption(RaftStorage.StartupOption.RECOVER)
             .setProperties(properties)
+            .setParameters(parameters)
             .build();
     server.start();
     replica = server.getDivision(group);
@@ -357,6 +398,79 @@ class PlainRatisTest {
         .filteredOn(path -> path.startsWith(folder))
         .map(path -> path.getFileName().toString())
         .containsOnly("raft-meta.tmp");
+  }
+
+  @Test
+  void an_isolated_leader_confirms_a_read_by_an_earlier_heartbeat() throws Exception {
+    try (var follower = new AgreeingPeer()) {
+      lead(follower, SupportedRpcType.GRPC);
+      await("its first commit", () -> replica.getInfo().isLeaderReady());
+      assertThat(confirmsRead()).isTrue();
+      // From now on, b and c could elect a leader and commit further entries.
+      follower.isSilent = true;
+      assertThat(confirmsRead()).isTrue();
+    }
+  }
+
+  private boolean confirmsRead() throws Exception {
+    var read = ReadIndexRequestProto.newBuilder().setServerRequest(from("b"));
+    read.getClientRequestBuilder()
+        .setRpcRequest(
+            from("b")
+                .setRequestorId(ClientId.randomId().toByteString())
+                .setReplyId(replica.getId().toByteString()))
+        .setRead(ReadRequestTypeProto.getDefaultInstance());
+    return server
+        .readIndexAsync(read.build())
+        .get(1, TimeUnit.MINUTES)
+        .getServerReply()
+        .getSuccess();
+  }
+
+  @Test
+  void a_lost_acknowledgement_keeps_a_new_leader_from_serving() throws Exception {
+    try (var follower = new AgreeingPeer()) {
+      follower.losesReply = true;
+      lead(follower, SupportedRpcType.GRPC);
+      await("twenty heartbeats", () -> follower.heartbeats.get() >= 20);
+      assertThat(replica.getInfo().isLeader()).isTrue();
+      assertThat(replica.getInfo().isLeaderReady()).isFalse();
+    }
+  }
+
+  /** The same peer shows that the correction works. */
+  @Test
+  void the_corrected_transport_repeats_the_entry_instead() throws Exception {
+    try (var follower = new AgreeingPeer()) {
+      follower.losesReply = true;
+      // No request arrives, so no replica needs its fitness.
+      SyncedGrpc.setGroups(parameters, new HostedGroups(null));
+      lead(follower, new SyncedGrpc());
+      await("its first commit", () -> replica.getInfo().isLeaderReady());
+    }
+  }
+
+  @Test
+  void an_older_entry_overwrites_the_stored_members_of_a_snapshot() throws Exception {
+    start("abc");
+    append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abcd"), entry(1, 2, "abcde")));
+    var file =
+        replica.getRaftStorage().getStorageDir().getCurrentDir().toPath().resolve("raft-meta.conf");
+    try (var _ = ((RaftLogBase) replica.getRaftLog()).writeLock()) {
+      replica.getRaftLog().updateCommitIndex(0, 1, false);
+      await("the read of the committed entry", this::isUpdaterWaitingForLog);
+      assertThat(sendSnapshot(1, 1, entry(1, 1, "abcd"))).isEqualTo(InstallSnapshotResult.SUCCESS);
+      assertThat(file).hasBinaryContent(entry(1, 1, "abcd").toByteArray());
+    }
+    await("the older entry", () -> replica.getInfo().getLastAppliedIndex() == 0);
+    assertThat(file).hasBinaryContent(entry(1, 0, "abc").toByteArray());
+  }
+
+  private boolean isUpdaterWaitingForLog() {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(each -> each.getKey().getName().endsWith(group + "-StateMachineUpdater"))
+        .flatMap(each -> Stream.of(each.getValue()))
+        .anyMatch(call -> call.getMethodName().equals("readLock"));
   }
 
   private void timeOut() throws ReflectiveOperationException {
