@@ -1,8 +1,10 @@
 package ninebark.deploy.simulation.consensus;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -50,6 +52,10 @@ final class Amnesia {
   void loseFolder(Machine machine) throws IOException {
     if (maySuffer(machine)) {
       erase(machine);
+      if (schedule.random.nextBoolean()) {
+        machine.drive.forget(machine.disk);
+        Folders.delete(machine.disk);
+      }
       machine.isFounder = false;
       backup = Optional.empty();
       schedule.count("lost folders");
@@ -66,20 +72,34 @@ final class Amnesia {
     schedule.groups().forEach(group -> schedule.invariants(group).forget(machine));
   }
 
-  /** Takes a snapshot of a machine, or reverts to the one that was taken before. */
+  /** Takes a snapshot of a machine, and reverts to it as soon as its data drive knows better. */
   void revert(Machine machine) throws IOException {
     if (backup.isEmpty() && machine.index.isPresent() && maySuffer(machine)) {
       var ends = new TreeMap<UUID, Long>();
       schedule.groups().forEach(group -> ends.put(group, schedule.invariants(group).lastIndex()));
       backup = Optional.of(new Backup(machine, ends));
       copy(machine.folder, backup.get().folder());
-    } else if (backup.isPresent() && maySuffer(backup.get().machine) && hasWitness(backup.get())) {
-      var reverted = backup.get().machine;
-      erase(reverted);
-      Files.move(backup.get().folder(), reverted.folder);
-      backup = Optional.empty();
-      schedule.count("reverts");
-      reverted.start();
+      restoreWhenWitnessed();
+    }
+  }
+
+  private void restoreWhenWitnessed() {
+    if (backup.isEmpty() || !schedule.faults.isActive()) {
+      return;
+    }
+    var reverted = backup.get().machine;
+    try {
+      if (maySuffer(reverted) && hasWitness(backup.get())) {
+        erase(reverted);
+        Files.move(backup.get().folder(), reverted.folder);
+        backup = Optional.empty();
+        schedule.count("reverts");
+        reverted.start();
+      } else {
+        schedule.after(Duration.ofSeconds(1), this::restoreWhenWitnessed);
+      }
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
     }
   }
 

@@ -1,12 +1,17 @@
 package ninebark.deploy.simulation.consensus;
 
+import java.util.List;
+
 /**
  * The corrections of Ratis, each with an edit of the source that turns it off. The explorer must
  * notice each edit; metadata/CONSENSUS.md has the numbers of schedules.
  */
 enum Correction {
   DURABLE_TERM("ratis/HardState", "write(copy, next);", ""),
-  APPEND_AFTER_SYNC("ratis/Appends", "replica.getRaftLog().getFlushIndex() < index", "false"),
+  APPEND_AFTER_SYNC(
+      new Edit("ratis/Appends", "replica.getRaftLog().getFlushIndex() < index", "false"),
+      new Edit(
+          "ratis/CorrectedReplica", "writing = new Semaphore(1,", "writing = new Semaphore(1000,")),
   ONE_REQUEST(
       "ratis/CorrectedReplica", "inTurn(() -> appends.append(request))", "appends.append(request)"),
   COMPARED_COMMIT("ratis/Appends", "request.hasPreviousLog() ||", "true ||"),
@@ -19,6 +24,7 @@ enum Correction {
       "ratis/IncomingSnapshots",
       "Math.min(members.getIndex(), position.getIndex())",
       "members.getIndex()"),
+  SNAPSHOT_AFTER_APPLY("ratis/IncomingSnapshots", "requireApplied(replica);", ""),
   DURABLE_SNAPSHOT("ratis/IncomingSnapshots", "syncFiles(chunk);", ""),
   CONTRADICTING_LOG("ratis/IncomingSnapshots", "log.truncate(position.getIndex()).join();", ""),
   VOTE_AFTER_SNAPSHOT("ratis/CorrectedReplica", "IncomingSnapshots.requireInstalled(replica);", ""),
@@ -29,16 +35,29 @@ enum Correction {
   UNKNOWN_CANDIDATE("ratis/Votes", "isMember(candidate) &&", ""),
   NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
+  LOST_REPLY("ratis/ResendingAppender", "&& isIdle()", "&& false"),
+  FORMER_MEMBER(
+      "raft/PartitionFolders",
+      "ReplicaResync.join(empty, standing);",
+      "if (wasStarted(group)) ReplicaResync.begin(part); ReplicaResync.join(empty, standing);"),
   LOST_FOLDER("raft/RevertGuard", "return hasOwnEntries() ||", "return true ||"),
-  REVERTED_FOLDER("raft/RevertGuard", "index > missedIndex &&", "false &&");
+  REVERTED_FOLDER("raft/RevertGuard", "index > missedIndex &&", "false &&"),
+  REVERTED_VOTE("raft/RevertGuard", "hardState.abstain(replica, found.get().term());", "");
 
-  final String source;
-  final String on;
-  final String off;
+  record Edit(String type, String on, String off) {
+    String source() {
+      return "metadata/src/main/java/ninebark/metadata/" + type + ".java";
+    }
+  }
+
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
+  final List<Edit> edits;
 
   Correction(String type, String on, String off) {
-    this.source = "metadata/src/main/java/ninebark/metadata/" + type + ".java";
-    this.on = on;
-    this.off = off;
+    this(new Edit(type, on, off));
+  }
+
+  Correction(Edit... edits) {
+    this.edits = List.of(edits);
   }
 }

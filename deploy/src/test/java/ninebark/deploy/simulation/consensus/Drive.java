@@ -5,6 +5,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.CopyOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,10 +59,14 @@ final class Drive {
   /** The synced content of files that are overwritten in place. */
   private final Map<Path, Content> overwritten = new TreeMap<>();
 
+  /** Amid faults, the drives differ in their speed. */
+  private final int maxSyncMillis;
+
   Health health = Health.GOOD;
 
   Drive(Schedule schedule) {
     this.schedule = schedule;
+    maxSyncMillis = schedule.any(List.of(10, 10, 300));
   }
 
   long freeBytes() {
@@ -114,6 +119,13 @@ final class Drive {
     }
   }
 
+  /** Returns the synced beginning of a file, with one character for each byte. */
+  String syncedText(Path file) throws IOException {
+    var text = Files.readString(file, StandardCharsets.ISO_8859_1);
+    return text.substring(
+        0, (int) Math.min(text.length(), unsynced.getOrDefault(file, Long.MAX_VALUE)));
+  }
+
   void syncNames() {
     await();
     replaced.clear();
@@ -121,7 +133,8 @@ final class Drive {
 
   private void await() {
     schedule.faults.notice(Nemesis.Moment.SYNC, schedule.machine());
-    schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : 10)));
+    int usualMillis = schedule.faults.isActive() ? maxSyncMillis : 10;
+    schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : usualMillis)));
     if (health == Health.CRAWLING) {
       schedule.sleep(Duration.ofMillis(1000 + schedule.random.nextInt(1000)));
     }

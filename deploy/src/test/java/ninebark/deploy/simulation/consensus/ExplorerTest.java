@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Explores schedules of real replicas; see metadata/CONSENSUS.md. */
 class ExplorerTest {
   private static final long SAMPLE_SEEDS = 20;
+  private static final long FIRST_WITHOUT_OPENING = 12;
   private static final long SOAK_SEEDS = 2000;
   private static final long UNLIMITED = Integer.MAX_VALUE;
 
@@ -64,7 +65,9 @@ class ExplorerTest {
   @ParameterizedTest
   @EnumSource
   void a_correction_can_still_be_turned_off(Correction correction) {
-    assertThat(Path.of("..", correction.source)).content().contains(correction.on);
+    for (var edit : correction.edits) {
+      assertThat(Path.of("..", edit.source())).content().contains(edit.on());
+    }
   }
 
   /** Prints the first seed that notices each missing correction, or the one of the property. */
@@ -74,9 +77,12 @@ class ExplorerTest {
     for (var name : System.getProperty("ninebark.off", "REPLACED_ENTRIES").split(",", -1)) {
       var correction = Correction.valueOf(name);
       Folders.delete(folder.resolve("ninebark"));
-      process().plant(correction.source, correction.on, correction.off);
+      for (var edit : correction.edits) {
+        process().plant(edit.source(), edit.on(), edit.off());
+      }
       System.out.println("without " + correction);
-      assertThatThrownBy(() -> explore(1, SOAK_SEEDS, UNLIMITED)).hasMessageContaining("Replay:");
+      assertThatThrownBy(() -> explore(FIRST_WITHOUT_OPENING, SOAK_SEEDS, UNLIMITED))
+          .hasMessageContaining("Replay:");
     }
   }
 }

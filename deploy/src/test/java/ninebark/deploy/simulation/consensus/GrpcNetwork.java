@@ -15,6 +15,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import ninebark.deploy.simulation.SimulatedProcess;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -33,6 +35,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * repeated.
  */
 final class GrpcNetwork {
+  private static final Duration LONGEST_DELAY = Duration.ofSeconds(4);
+
   private record Link(Machine from, Machine to) {}
 
   private final Schedule schedule;
@@ -86,8 +90,22 @@ final class GrpcNetwork {
     return new Listening(services);
   }
 
-  private boolean isFaulty() {
-    return faultPermille > 0 && schedule.random.nextInt(1000) < faultPermille;
+  private boolean isFaulty(int weight) {
+    return faultPermille > 0 && schedule.random.nextInt(1000) < faultPermille * weight;
+  }
+
+  /** Rare messages get more faults, which would otherwise nearly all hit heartbeats and probes. */
+  private static int weightOf(Object message) {
+    boolean isRare =
+        switch (message) {
+          case AppendEntriesRequestProto append ->
+              !append.hasPreviousLog()
+                  || append.getEntriesList().stream()
+                      .anyMatch(LogEntryProto::hasConfigurationEntry);
+          case RequestVoteRequestProto _, InstallSnapshotRequestProto _ -> true;
+          default -> false;
+        };
+    return isRare ? 10 : 1;
   }
 
   /** One direction of a call. The receiving process handles its events one after the other. */
@@ -108,7 +126,7 @@ final class GrpcNetwork {
       inFlight.add(event);
       if (inFlight.size() == 1) {
         boolean isSlow = distant.contains(link.from) != distant.contains(link.to);
-        var delay = schedule.upTo(Duration.ofMillis(isFaulty() ? 4000 : 2));
+        var delay = schedule.upTo(isFaulty(1) ? LONGEST_DELAY : Duration.ofMillis(2));
         schedule.after(delay.plusMillis(isSlow ? 500 : 0), this::arrive);
       }
     }
@@ -217,18 +235,20 @@ final class GrpcNetwork {
     @Override
     public void sendMessage(Q message) {
       schedule.invariantsOf(message).ifPresent(group -> group.sent(client, message));
-      if (isFaulty()) {
+      int weight = weightOf(message);
+      if (isFaulty(weight)) {
+        if (schedule.random.nextBoolean()) {
+          // Only the reply is lost.
+          transmit(message);
+        }
         reset();
       }
       transmit(message);
-      boolean isRepeatable =
-          message instanceof AppendEntriesRequestProto
-              || message instanceof RequestVoteRequestProto;
-      if (isRepeatable && isFaulty()) {
+      if (schedule.invariantsOf(message).isPresent() && isFaulty(4 * weight)) {
         var copy = new Call<>(connection, method, CallOptions.DEFAULT);
         copy.start(copy.listener, new Metadata());
-        schedule.after(
-            schedule.upTo(Duration.ofSeconds(4)),
+        schedule.faults.within(
+            schedule.random.nextBoolean() ? schedule.upTo(LONGEST_DELAY) : LONGEST_DELAY,
             () -> {
               copy.transmit(message);
               copy.halfClose();
@@ -239,14 +259,15 @@ final class GrpcNetwork {
     private void transmit(Q message) {
       request(
           () -> {
+            Runnable handler = () -> served.listener.onMessage(message);
             schedule
                 .invariantsOf(message)
-                .ifPresent(
+                .ifPresentOrElse(
                     group -> {
                       received.add(message);
-                      group.received(target, message);
-                    });
-            served.listener.onMessage(message);
+                      group.receive(target, message, handler);
+                    },
+                    handler);
           });
     }
 

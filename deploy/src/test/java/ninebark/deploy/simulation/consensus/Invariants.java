@@ -1,5 +1,6 @@
 package ninebark.deploy.simulation.consensus;
 
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -7,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,8 +53,19 @@ final class Invariants {
     /** For each term in which it got entries, the last one of that term that it acknowledged. */
     final NavigableMap<Long, TermIndex> acknowledged = new TreeMap<>();
 
-    /** For each term in which it voted, the last entry of its candidate. */
+    /** For each term, the oldest log that it has voted for, or has reported as its own. */
     final NavigableMap<Long, TermIndex> candidates = new TreeMap<>();
+  }
+
+  /** The requests that a replica has received since it started. */
+  private static final class Requests {
+    int begunCount;
+    int endedCount;
+
+    /** The last index that a leader has both compared and declared committed. */
+    long commitIndex = -1;
+
+    long snapshotIndex = -1;
   }
 
   private final Schedule schedule;
@@ -63,6 +76,7 @@ final class Invariants {
    */
   private final Map<String, Committed> forgotten = new HashMap<>();
 
+  private final Map<String, Requests> received = new HashMap<>();
   private final Set<String> established = new HashSet<>();
   private final Map<Long, String> leaders = new HashMap<>();
   private final Map<Ballot, String> votes = new HashMap<>();
@@ -72,6 +86,9 @@ final class Invariants {
   private final NavigableMap<Long, Committed> committed = new TreeMap<>();
   private final NavigableMap<TermIndex, RaftConfigurationProto> configurations = new TreeMap<>();
   private final NavigableMap<Long, Set<String>> committedMembers = new TreeMap<>();
+
+  /** The content of the last entry that a client has submitted. */
+  Optional<ByteString> newestCommands = Optional.empty();
 
   Invariants(Schedule schedule, UUID group, Set<String> founders) {
     this.schedule = schedule;
@@ -87,6 +104,24 @@ final class Invariants {
 
   private Promises promisesOf(Machine machine) {
     return promises.computeIfAbsent(machine.id, _ -> new Promises());
+  }
+
+  private Requests requestsOf(Machine machine) {
+    return received.computeIfAbsent(machine.id, _ -> new Requests());
+  }
+
+  void starting(Machine machine) {
+
+    if (machine.isNewcomer(group)
+        && Files.notExists(machine.folderOf(group).resolve("hard-state"))
+        && promisesOf(machine).term > 0) {
+      schedule.count("returns of former members");
+      forget(machine);
+    }
+  }
+
+  void killed(Machine machine) {
+    received.remove(machine.id);
   }
 
   /** Excuses a replica that has lost its files. It must still not endanger committed entries. */
@@ -147,12 +182,16 @@ final class Invariants {
   }
 
   void sent(Machine sender, Object message) {
-    if (message instanceof RequestVoteRequestProto) {
+    if (message instanceof RequestVoteRequestProto request) {
+      if (!request.getPreVote()) {
+        checkForgotten(sender, request);
+      }
       schedule.faults.notice(Nemesis.Moment.CANDIDACY, sender);
     } else if (message instanceof InstallSnapshotRequestProto) {
       schedule.faults.notice(Nemesis.Moment.SNAPSHOT, sender);
     } else if (message instanceof AppendEntriesRequestProto request) {
       long term = request.getLeaderTerm();
+      requestsOf(sender).commitIndex = Long.MAX_VALUE;
       var first = leaders.putIfAbsent(term, sender.id);
       require(first == null || first.equals(sender.id), "two leaders in one term", term, sender);
       if (first == null) {
@@ -179,6 +218,9 @@ final class Invariants {
     var position = TermIndex.valueOf(entry);
     var known = entries.putIfAbsent(position, entry);
     require(known == null || known.equals(entry), "two entries have one position", position);
+    if (known == null && entry.hasStateMachineLogEntry()) {
+      newestCommands = Optional.of(entry.getStateMachineLogEntry().getLogData());
+    }
     if (known == null && entry.hasConfigurationEntry()) {
       configurations.put(position, entry.getConfigurationEntry());
       if (entry.getConfigurationEntry().getOldPeersCount() > 0) {
@@ -216,15 +258,70 @@ final class Invariants {
     promisesOf(machine).term = Math.max(promisesOf(machine).term, term);
   }
 
-  void received(Machine receiver, Object message) {
-    if (message instanceof AppendEntriesRequestProto request && request.getEntriesCount() > 0) {
-      promisesOf(receiver)
-          .acknowledged
-          .putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+  /** Lets a replica handle a request, and checks its log afterwards. */
+  void receive(Machine receiver, Object message, Runnable handler) {
+    var requests = requestsOf(receiver);
+    var acknowledged = promisesOf(receiver).acknowledged;
+    if (message instanceof AppendEntriesRequestProto request) {
+      long previous = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : -1;
+      if (request.getEntriesCount() > 0) {
+        acknowledged.putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+      }
+      requests.commitIndex =
+          Math.max(
+              requests.commitIndex,
+              Math.min(request.getLeaderCommit(), previous + request.getEntriesCount()));
     } else if (message instanceof InstallSnapshotRequestProto request) {
-      promisesOf(receiver)
-          .acknowledged
-          .putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+      acknowledged.putIfAbsent(request.getLeaderTerm(), TermIndex.INITIAL_VALUE);
+      requests.snapshotIndex =
+          Math.max(requests.snapshotIndex, request.getSnapshotChunk().getTermIndex().getIndex());
+    }
+    requests.begunCount++;
+    try {
+      handler.run();
+    } finally {
+      requests.endedCount++;
+    }
+    int count = requests.begunCount;
+    var replica = receiver.replicas.get(group);
+    if (requests.endedCount == count && replica != null) {
+      var finding = schedule.preemptions.without(() -> inspectFollower(replica, requests));
+      // The state may be inconsistent in the middle of a request.
+      if (finding.isPresent() && requests.begunCount == count) {
+        require(false, finding.get(), receiver);
+      }
+    }
+  }
+
+  /** Returns what is wrong with the log of a follower, between two requests. */
+  private Optional<String> inspectFollower(RaftServer.Division replica, Requests requests) {
+    var info = replica.getInfo();
+    if (info.getLifeCycleState() != LifeCycle.State.RUNNING || !info.isFollower()) {
+      return Optional.empty();
+    }
+    var log = replica.getRaftLog();
+    var snapshot = snapshotOf(replica);
+    if (log.getLastCommittedIndex()
+        > Math.max(requests.commitIndex, Math.max(requests.snapshotIndex, snapshot.getIndex()))) {
+      return Optional.of("an entry was committed without a comparison");
+    }
+    long membersIndex = replica.getRaftConf().getLogEntryIndex();
+    try {
+      var last = log.getLastEntryTermIndex();
+      if (last != null
+          && last.getIndex() >= snapshot.getIndex()
+          && last.getTerm() < snapshot.getTerm()) {
+        return Optional.of("a log contradicts its snapshot");
+      }
+      boolean isOutdated =
+          membersIndex < committedMembers.floorKey(snapshot.getIndex())
+              || List.copyOf(configurations.keySet()).stream()
+                  .anyMatch(each -> each.getIndex() > membersIndex && log.contains(each));
+      return Optional.of("a replica uses outdated members")
+          .filter(_ -> isOutdated && info.isFollower());
+    } catch (IllegalArgumentException | IllegalStateException _) {
+      // The log was closed meanwhile.
+      return Optional.empty();
     }
   }
 
@@ -232,23 +329,8 @@ final class Invariants {
    * @param requests those of the call, the newest last
    */
   void replied(Machine replica, List<Object> requests, Object message) {
-    if (message instanceof RequestVoteReplyProto reply
-        && reply.getServerReply().getSuccess()
-        && requests.getLast() instanceof RequestVoteRequestProto request
-        && !request.getPreVote()) {
-      long term = request.getCandidateTerm();
-      vote(replica, term, request.getServerRequest().getRequestorId().toStringUtf8());
-      promisesOf(replica).candidates.put(term, TermIndex.valueOf(request.getCandidateLastEntry()));
-      checkVotes(replica, term - 1);
-      var owed = forgotten.get(replica.id);
-      require(
-          owed == null
-              || term <= owed.term
-              || request.getCandidateLastEntry().getIndex() >= owed.position.getIndex(),
-          "a vote ignored a forgotten entry",
-          replica,
-          term);
-      schedule.faults.notice(Nemesis.Moment.VOTE, replica);
+    if (message instanceof RequestVoteReplyProto reply) {
+      answered(replica, (RequestVoteRequestProto) requests.getLast(), reply);
     } else if (message instanceof AppendEntriesReplyProto reply
         && reply.getResult() == AppendResult.SUCCESS
         && !reply.getIsHearbeat()) {
@@ -259,14 +341,73 @@ final class Invariants {
     } else if (message instanceof InstallSnapshotReplyProto reply
         && reply.getResult() == InstallSnapshotResult.SUCCESS
         && ((InstallSnapshotRequestProto) requests.getLast()).getSnapshotChunk().getDone()) {
+      var chunk = (InstallSnapshotRequestProto) requests.getLast();
+      promiseEntry(
+          replica,
+          chunk.getLeaderTerm(),
+          TermIndex.valueOf(chunk.getSnapshotChunk().getTermIndex()));
       schedule.count("snapshots");
       schedule.faults.notice(Nemesis.Moment.SNAPSHOT, replica);
     }
   }
 
-  private void acknowledged(Machine machine, long term, long index) {
+  private void answered(
+      Machine voter, RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+    var promised = promisesOf(voter);
+    var own = TermIndex.valueOf(reply.getLastEntry());
+    // Even a refusal shows by which log the voter would have judged any other candidate.
+    if (promised.acknowledged.ceilingKey(reply.getTerm()) == null && !voter.isResyncing(group)) {
+      judged(voter, reply.getTerm(), own);
+    }
+    if (reply.getServerReply().getSuccess() && !request.getPreVote()) {
+      long term = request.getCandidateTerm();
+      vote(voter, term, request.getServerRequest().getRequestorId().toStringUtf8());
+      judged(voter, term, TermIndex.valueOf(request.getCandidateLastEntry()));
+      checkForgotten(voter, request);
+      require(
+          !voter.isResyncing(group) || voter.isNewcomer(group),
+          "a member voted during its resync",
+          voter,
+          term);
+      schedule.faults.notice(Nemesis.Moment.VOTE, voter);
+    }
+  }
+
+  private void judged(Machine voter, long term, TermIndex last) {
+    promisesOf(voter).candidates.merge(term, last, BinaryOperator.minBy(Comparator.naturalOrder()));
+    checkVotes(voter, term - 1);
+  }
+
+  private void checkForgotten(Machine voter, RequestVoteRequestProto request) {
+    var owed = forgotten.get(voter.id);
+    require(
+        owed == null
+            || request.getCandidateTerm() <= owed.term
+            || request.getCandidateLastEntry().getIndex() >= owed.position.getIndex(),
+        "a vote ignored a forgotten entry",
+        voter,
+        request.getCandidateTerm());
+  }
+
+  /** Asks the drive, because the replica itself may be mistaken about its syncs. */
+  private boolean isDurable(Machine machine, TermIndex position) {
+    return !entries.containsKey(position)
+        || position.getIndex() <= requestsOf(machine).snapshotIndex
+        || position.getIndex()
+            <= schedule
+                .preemptions
+                .without(() -> snapshotOf(machine.replicas.get(group)))
+                .getIndex()
+        || machine.hasSynced(group, entries.get(position));
+  }
+
+  private static TermIndex snapshotOf(RaftServer.Division replica) {
+    var snapshot = replica.getStateMachine().getLatestSnapshot();
+    return snapshot == null ? TermIndex.INITIAL_VALUE : snapshot.getTermIndex();
+  }
+
+  private void promiseEntry(Machine machine, long term, TermIndex position) {
     promiseTerm(machine, term);
-    var position = TermIndex.valueOf(term, index);
     var members = configurations.floorEntry(position);
     // No commit depends on a replica that is being removed, or is not a member yet.
     if (entries.containsKey(position)
@@ -277,12 +418,18 @@ final class Invariants {
           .merge(term, position, BinaryOperator.maxBy(Comparator.naturalOrder()));
       checkVotes(machine, term);
     }
+  }
+
+  private void acknowledged(Machine machine, long term, long index) {
+    var position = TermIndex.valueOf(term, index);
+    promiseEntry(machine, term, position);
     var replica = machine.replicas.get(group);
     require(
         schedule.preemptions.without(
             () ->
                 replica.getInfo().getCurrentTerm() != term
-                    || replica.getRaftLog().getFlushIndex() >= index),
+                    || (replica.getRaftLog().getFlushIndex() >= index
+                        && isDurable(machine, position))),
         "an entry was acknowledged before its sync",
         machine,
         position);
@@ -318,6 +465,11 @@ final class Invariants {
         schedule.preemptions.without(() -> machine.info(group).orElseThrow().getCurrentTerm());
     var own =
         new Committed(TermIndex.valueOf(entry), entry.getStateMachineLogEntry().getLogData(), term);
+    require(
+        isDurable(machine, own.position),
+        "an entry was applied before its sync",
+        machine,
+        own.position);
     var first = committed.putIfAbsent(entry.getIndex(), own);
     if (first != null) {
       require(

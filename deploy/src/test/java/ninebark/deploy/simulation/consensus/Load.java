@@ -57,7 +57,7 @@ final class Load {
 
   Load(Schedule schedule) {
     this.schedule = schedule;
-    pauseMillis = 500 << schedule.random.nextInt(3);
+    pauseMillis = 500 << schedule.random.nextInt(schedule.hasOpening() ? 3 : 4);
   }
 
   void createBucket(Index index) throws IOException {

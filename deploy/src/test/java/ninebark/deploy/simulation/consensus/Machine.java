@@ -3,6 +3,7 @@ package ninebark.deploy.simulation.consensus;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,9 +20,15 @@ import ninebark.metadata.raft.DrivePositions;
 import ninebark.metadata.raft.IndexPeer;
 import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.ratis.HostedGroups;
 import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A machine with a drive and at most one process, which a service manager restarts. */
 final class Machine {
@@ -40,6 +47,7 @@ final class Machine {
 
   private final Schedule schedule;
   SimulatedProcess process;
+  Optional<HostedGroups> groups = Optional.empty();
   Optional<SelfRepairingIndex> index = Optional.empty();
 
   /** False for a machine that joins later, or has lost its folder. */
@@ -145,11 +153,68 @@ final class Machine {
     index = Optional.empty();
   }
 
+  /** Lets the followers on this machine stand for election at once. */
+  void timeOut() {
+    replicas
+        .values()
+        .forEach(
+            replica ->
+                process.start(
+                    "timeout",
+                    () -> {
+                      try {
+                        if (groups.isPresent()
+                            && groups
+                                .get()
+                                .standAgainst(
+                                    replica.getMemberId().getGroupId(),
+                                    replica.getInfo().getCurrentTerm())) {
+                          schedule.count("early timeouts");
+                        }
+                      } catch (IOException refused) {
+                        schedule.log("{} does not stand: {}", id, refused);
+                      }
+                    }));
+  }
+
+  /**
+   * Repeats a client's entry many times at the leaders on this machine, so that their logs grow.
+   */
+  void flood() {
+    replicas.forEach(
+        (group, replica) ->
+            schedule
+                .invariants(group)
+                .newestCommands
+                .filter(_ -> replica.getInfo().isLeader())
+                .ifPresent(commands -> process.start("flood", () -> repeat(replica, commands))));
+  }
+
+  private void repeat(RaftServer.Division leader, ByteString commands) {
+    var request =
+        RaftClientRequest.newBuilder()
+            .setClientId(ClientId.randomId())
+            .setServerId(leader.getId())
+            .setGroupId(leader.getMemberId().getGroupId())
+            .setMessage(Message.valueOf(commands))
+            .setType(RaftClientRequest.writeRequestType());
+    schedule.count("floods");
+    try {
+      for (int call = schedule.random.nextInt(60); call > 0; call--) {
+        var _ = leader.getRaftServer().submitClientRequestAsync(request.setCallId(call).build());
+      }
+    } catch (IOException refused) {
+      schedule.log("{} takes no entries: {}", id, refused);
+    }
+  }
+
   void kill() {
     process.kill();
     index = Optional.empty();
     replicas.clear();
+    groups = Optional.empty();
     schedule.network.killed(this);
+    schedule.groups().forEach(group -> schedule.invariants(group).killed(this));
     try {
       drive.closeFiles();
     } catch (IOException failure) {
@@ -159,6 +224,28 @@ final class Machine {
 
   Path folderOf(UUID group) {
     return group.equals(Schedule.ROOT) ? folder : folder.resolve("partitions/" + group);
+  }
+
+  /** Returns true if a power cut would leave this entry in a file of the log. */
+  boolean hasSynced(UUID group, LogEntryProto entry) {
+    try (var files =
+        Files.newDirectoryStream(folderOf(group).resolve("log/" + group + "/current"))) {
+      var bytes = entry.toByteString().toString(StandardCharsets.ISO_8859_1);
+      for (var file : files) {
+        if (file.getFileName().toString().startsWith("log_")
+            && drive.syncedText(file).contains(bytes)) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /** Returns true if the replica was no member when its folder was created. */
+  boolean isNewcomer(UUID group) {
+    return Files.exists(folderOf(group).resolve("newcomer"));
   }
 
   boolean isResyncing(UUID group) {

@@ -14,16 +14,19 @@ import java.util.stream.Stream;
 /**
  * Causes the faults of a schedule. Each schedule has only some kinds of faults (swarm testing). A
  * fault comes at a random time, or at the next {@link Moment} of a random kind, because a state
- * that lasts for a millisecond would otherwise hardly ever be hit.
+ * that lasts for a millisecond would otherwise hardly ever be hit. For the same reason, faults may
+ * end at a moment, and election timeouts may fire at one.
  */
 final class Nemesis {
   enum Moment {
+    START,
     CANDIDACY,
     VOTE,
     NEW_LEADER,
     ACKNOWLEDGEMENT,
     NEW_MEMBERS,
     SNAPSHOT,
+    PURGE,
     SYNC,
     PREEMPTION
   }
@@ -36,6 +39,8 @@ final class Nemesis {
     /** All machines stand still, so that all their timeouts fire together. */
     TIMEOUTS,
     ISOLATION,
+    /** The leader is isolated, and still takes many entries. */
+    BACKLOG,
     CUT_LINK,
     ONE_WAY,
     FIREWALL,
@@ -50,14 +55,26 @@ final class Nemesis {
     REVERT
   }
 
+  private record Waiter(Moment moment, Runnable action) {}
+
   private static final Duration LONGEST = Duration.ofSeconds(8);
+
+  /** More would keep the group from ever getting beyond its elections. */
+  private static final int MAX_EARLY_TIMEOUTS = 3;
 
   private final Schedule schedule;
   private final List<Fault> faults = new ArrayList<>();
   private final Set<Moment> awaited = EnumSet.noneOf(Moment.class);
   private final Set<Moment> noticed = EnumSet.noneOf(Moment.class);
   private final List<Runnable> repairs = new ArrayList<>();
+  private final List<Waiter> waiters = new ArrayList<>();
   private final int intervalMillis;
+
+  /** The moments at which an election timeout may fire early. */
+  private final Set<Moment> hasty = EnumSet.noneOf(Moment.class);
+
+  private int earlyTimeoutCount;
+
   private boolean isActive;
 
   Nemesis(Schedule schedule) {
@@ -68,6 +85,34 @@ final class Nemesis {
           .forEach(faults::add);
     }
     intervalMillis = 1500 << schedule.random.nextInt(3);
+    if (schedule.random.nextInt(3) > 0) {
+      Stream.of(
+              Moment.START,
+              Moment.NEW_LEADER,
+              Moment.NEW_MEMBERS,
+              Moment.SNAPSHOT,
+              Moment.PREEMPTION)
+          .filter(_ -> schedule.random.nextBoolean())
+          .forEach(hasty::add);
+    }
+  }
+
+  /** Returns true while random faults happen. */
+  boolean isActive() {
+    return isActive;
+  }
+
+  /** Runs an action after a time, or perhaps at a moment before that. */
+  void within(Duration time, Runnable action) {
+    var waiter = new Waiter(schedule.any(List.of(Moment.values())), action);
+    waiters.add(waiter);
+    schedule.after(time, () -> wake(waiter));
+  }
+
+  private void wake(Waiter waiter) {
+    if (waiters.remove(waiter)) {
+      waiter.action.run();
+    }
   }
 
   void start() {
@@ -79,6 +124,7 @@ final class Nemesis {
 
   private void plan() {
     if (isActive) {
+      earlyTimeoutCount = 0;
       awaited.add(schedule.any(List.of(Moment.values())));
       if (schedule.random.nextInt(3) == 0) {
         strike(schedule.any(schedule.wanted()));
@@ -100,6 +146,20 @@ final class Nemesis {
 
   void notice(Moment moment, Machine machine) {
     noticed.add(moment);
+    // These two are so frequent that nothing would last.
+    if (moment != Moment.SYNC && moment != Moment.ACKNOWLEDGEMENT) {
+      waiters.stream()
+          .filter(each -> each.moment == moment && schedule.random.nextBoolean())
+          .forEach(each -> schedule.after(Duration.ZERO, () -> wake(each)));
+    }
+    while (isActive
+        && hasty.contains(moment)
+        && earlyTimeoutCount < MAX_EARLY_TIMEOUTS
+        && schedule.random.nextBoolean()) {
+      earlyTimeoutCount++;
+      var follower = schedule.random.nextInt(4) == 0 ? machine : schedule.any(schedule.wanted());
+      schedule.after(schedule.upTo(Duration.ofMillis(500)), follower::timeOut);
+    }
     if (awaited.remove(moment)) {
       schedule.after(
           schedule.random.nextBoolean() ? Duration.ZERO : schedule.upTo(Duration.ofMillis(30)),
@@ -120,7 +180,7 @@ final class Nemesis {
           schedule.random.nextBoolean()
               ? schedule.upTo(LONGEST)
               : Duration.ofMillis(schedule.random.nextLong(LONGEST.toMillis() / 2));
-      schedule.after(
+      within(
           time,
           () -> {
             if (repairs.remove(repair)) {
@@ -164,6 +224,11 @@ final class Nemesis {
       case REVERT -> schedule.amnesia.revert(victim);
       case ISOLATION -> {
         return cut(victim, schedule.servers, true, true);
+      }
+      case BACKLOG -> {
+        var leader = schedule.leader().orElse(victim);
+        leader.flood();
+        return cut(leader, schedule.servers, true, true);
       }
       case CUT_LINK -> {
         return cut(victim, List.of(schedule.any(schedule.wanted())), true, true);

@@ -26,7 +26,7 @@ final class Operator {
   }
 
   private final Schedule schedule;
-  private final boolean changesMembers;
+  final boolean changesMembers;
   private PartitionedIndex index;
   private boolean isReady;
   private boolean isActive = true;

@@ -2,7 +2,10 @@ package ninebark.deploy.simulation.consensus;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
@@ -26,7 +29,7 @@ final class Preemptions {
 
   private final Map<String, Integer> passCounts = new HashMap<>();
   private boolean isEnabled;
-  private boolean isChecking;
+  private final Set<Thread> checking = new HashSet<>();
   private long stepNanos;
   private int stepPassCount;
 
@@ -46,16 +49,18 @@ final class Preemptions {
 
   /** Reads the state of a replica for a check, which must not be preempted. */
   <T> T without(Supplier<T> read) {
-    isChecking = true;
+    boolean isOutermost = checking.add(Thread.currentThread());
     try {
       return read.get();
     } finally {
-      isChecking = false;
+      if (isOutermost) {
+        checking.remove(Thread.currentThread());
+      }
     }
   }
 
   void pass(String point) {
-    if (isChecking) {
+    if (!checking.isEmpty() && checking.contains(Thread.currentThread())) {
       return;
     }
     stepPassCount = stepNanos == schedule.scheduler.nanoTime() ? stepPassCount + 1 : 0;
@@ -73,7 +78,9 @@ final class Preemptions {
       if (time.toMillis() > 50) {
         schedule.faults.notice(Nemesis.Moment.PREEMPTION, schedule.machine());
       }
-      schedule.sleep(time);
+      var woken = new CompletableFuture<Void>();
+      schedule.faults.within(time, () -> woken.complete(null));
+      woken.join();
     }
   }
 }

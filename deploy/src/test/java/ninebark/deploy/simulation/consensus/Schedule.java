@@ -45,7 +45,7 @@ final class Schedule {
 
   private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
   private static final int MAX_SERVERS = 7;
-  private static final int OPENING_PERIOD = 20;
+  private static final int OPENING_PERIOD = 100;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
   private static final Duration TICK = Duration.ofMillis(250);
 
@@ -71,6 +71,10 @@ final class Schedule {
   final Scheduler scheduler;
   final boolean isSplit;
   final IndexLimits limits;
+
+  /** A small limit has the effect of large entries. */
+  final int entriesPerRequest;
+
   final List<Machine> servers = new ArrayList<>();
   final Machine gateway;
   final IndexGroup founders;
@@ -94,6 +98,7 @@ final class Schedule {
     random = new Random(new SplittableRandom(seed).nextLong());
     scheduler = new Scheduler(random);
     isSplit = random.nextInt(3) == 0;
+    entriesPerRequest = hasOpening() ? 1000 : any(List.of(1, 2, 1000));
     int founderCount = any(isSplit ? List.of(4, 4, 5) : List.of(3, 3, 3, 4, 5));
     // On slow drives, frequent snapshots would use up the short timeout of each write.
     limits =
@@ -101,9 +106,9 @@ final class Schedule {
             ? IndexLimits.DEFAULT.withSnapshots(1000, 1 << 20, 10, 8192)
             : IndexLimits.DEFAULT
                 .withSnapshots(
-                    any(List.of(3, 10, 1000)),
+                    any(List.of(2, 4, 10, 1000)),
                     1 << 20,
-                    any(List.of(0, 2, 10)),
+                    any(List.of(0, 0, 2, 10)),
                     any(List.of(1024, 8192)))
                 .withSubmitTimeout(Duration.ofSeconds(5));
     for (int number = 0; number < (isSplit ? founderCount : MAX_SERVERS); number++) {
@@ -140,6 +145,10 @@ final class Schedule {
       gateway.process.start("operator", operator::run);
       open();
       operator.beginChanges();
+      if (isSplit && operator.changesMembers && random.nextBoolean()) {
+        // The partition moves meanwhile, so that former members return amid the faults.
+        scheduler.run(Duration.ofSeconds(10));
+      }
       preemptions.start();
       faults.start();
       scheduler.run(Duration.ofSeconds(5 + random.nextInt(20)));
@@ -170,16 +179,20 @@ final class Schedule {
     }
   }
 
-  /** The openings take turns, so that a small sample of seeds has each of them. */
+  /** The openings take turns, so that the first seeds have each of them. */
   private int opening() {
     return Math.floorMod(seed - 1, OPENING_PERIOD);
+  }
+
+  boolean hasOpening() {
+    return opening() <= LASTING_FAULTS.size() + 1;
   }
 
   private void open() {
     int faultCount = LASTING_FAULTS.size();
     int opening = opening();
-    if (opening > faultCount + 1) {
-      if (random.nextBoolean()) {
+    if (!hasOpening()) {
+      if (random.nextInt(3) > 0) {
         await("no start without faults", operator::isReady);
       }
       return;

@@ -16,6 +16,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -29,7 +30,9 @@ import java.util.function.Supplier;
 import ninebark.deploy.simulation.SimulatedEdge;
 import ninebark.deploy.simulation.Violation;
 import ninebark.metadata.DamagedIndexException;
+import ninebark.metadata.ratis.HostedGroups;
 import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -37,6 +40,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -201,6 +205,7 @@ public final class SimulatedCalls {
       StateMachine rows, RaftServer server, RaftGroupId group, RaftStorage storage)
       throws IOException {
     schedule.machine().replicas.put(group.getUuid(), server.getDivision(group));
+    schedule.invariants(group.getUuid()).starting(schedule.machine());
     rows.initialize(server, group, storage);
   }
 
@@ -209,6 +214,18 @@ public final class SimulatedCalls {
       StateMachine rows, TransactionContext entry) {
     applying(rows, entry.getLogEntry());
     return rows.applyTransaction(entry);
+  }
+
+  @Replaces(HostedGroups.class)
+  public static void serve(HostedGroups groups, RaftGroupId group) throws IOException {
+    groups.serve(group);
+    schedule.machine().groups = Optional.of(groups);
+    schedule.faults.notice(Nemesis.Moment.START, schedule.machine());
+  }
+
+  @Replaces(RaftServerConfigKeys.Log.Appender.class)
+  public static int bufferElementLimit(RaftProperties properties) {
+    return schedule.entriesPerRequest;
   }
 
   @Replaces(StateMachine.EventApi.class)
@@ -298,6 +315,9 @@ public final class SimulatedCalls {
   public static void delete(Path file) throws IOException {
     Files.delete(file);
     drive().forget(file);
+    if (file.getFileName().toString().startsWith("log_")) {
+      schedule.faults.notice(Nemesis.Moment.PURGE, schedule.machine());
+    }
   }
 
   /** No fault damages synced bytes, so a crash must never look like damage. */
