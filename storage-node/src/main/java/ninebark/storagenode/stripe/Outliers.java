@@ -111,9 +111,12 @@ final class Outliers {
         || !isMinority(troubled(tree, isOnline, now), tree.drives())) {
       return List.of();
     }
+    boolean isRelapse =
+        neighbours.stream()
+            .allMatch(each -> wasRecentlyExcluded(each.folders().getFirst().disk(), now));
     var excluded = new ArrayList<>(List.of(drive));
     if (!tree.isSingleServer()
-        && neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3)) {
+        && (isRelapse || neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3))) {
       excluded.addAll(healthy);
     }
     excluded.forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.start(now)));
@@ -131,7 +134,7 @@ final class Outliers {
     return isExcluded(drive.folders().getFirst().disk(), now);
   }
 
-  private boolean wasRecentlyExcluded(DiskId disk, long now) {
+  boolean wasRecentlyExcluded(DiskId disk, long now) {
     var exclusion = exclusions.get(disk);
     return exclusion != null && exclusion.isRecent(now);
   }
