@@ -189,7 +189,13 @@ final class StoreWorkers {
         new GroupEvacuation(
             core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
     return new EarlierCodes(
-        core.index(), core.map(), core.disks(), core.classes(), evacuation, isBackgroundLeader);
+        core.index(),
+        core.map(),
+        core.disks(),
+        core.classes(),
+        evacuation,
+        () -> clock.instant().minus(config.garbageCollection().grace()),
+        isBackgroundLeader);
   }
 
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {
