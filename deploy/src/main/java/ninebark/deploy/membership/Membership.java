@@ -53,7 +53,10 @@ public record Membership(
     CONVERTING,
     /** An empty machine that has its key, and asks to be admitted. */
     JOINING,
-    MEMBER
+    MEMBER,
+    /** The last member, whose next start turns it into a single server. */
+    @Since(3)
+    LEAVING
   }
 
   /**
@@ -71,9 +74,11 @@ public record Membership(
       int rootKeyCount,
       Optional<String> replaces,
       Optional<String> usedBy,
-      @Since(3) Set<ProcessRole> roles) {
+      @Since(3) Set<ProcessRole> roles,
+      @Since(3) Set<JoinReview.Loss> acceptedLosses) {
     public Invitation {
       roles = roles.isEmpty() ? ProcessRole.ALL : Set.copyOf(roles);
+      acceptedLosses = Set.copyOf(acceptedLosses);
     }
 
     /** Omits the secret. */
