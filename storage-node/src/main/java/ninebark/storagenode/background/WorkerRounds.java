@@ -93,8 +93,8 @@ public final class WorkerRounds implements Worker {
   }
 
   /**
-   * Forgets a failure, because a long round makes progress again, or because another process has
-   * taken the work over.
+   * Forgets a failure, because a long round has resumed, or because another process has taken the
+   * work over.
    */
   public void clearFailure() {
     state = new State(state.roundCount, state.failedCount, 0, Optional.empty());
