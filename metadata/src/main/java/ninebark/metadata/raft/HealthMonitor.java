@@ -311,5 +311,8 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+    // The rest of the stop may hang on the drive while this server leads. A probe that never ends
+    // lets the followers replace it then.
+    var _ = drive.begin(System.nanoTime());
   }
 }
