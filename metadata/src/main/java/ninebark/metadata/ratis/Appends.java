@@ -9,7 +9,22 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /** Passes a leader's entries and heartbeats to Ratis. Threads: one request at a time. */
-record Appends(RaftServer.Division replica) {
+final class Appends {
+  private final RaftServer.Division replica;
+  private volatile boolean isReplacing;
+
+  Appends(RaftServer.Division replica) {
+    this.replica = replica;
+  }
+
+  /**
+   * Returns true while entries that may replace others are unsynced. Ratis still reports the old
+   * ones as synced, so as a leader it would count itself for entries that it has not written.
+   */
+  boolean isReplacing() {
+    return isReplacing;
+  }
+
   /**
    * @param isWriting true while entries are unsynced. If they replace others, Ratis takes them for
    *     synced, and would commit them
@@ -38,7 +53,15 @@ record Appends(RaftServer.Division replica) {
   private CompletableFuture<AppendEntriesReplyProto> replace(AppendEntriesRequestProto request)
       throws IOException {
     var uncommitted = request.toBuilder().setLeaderCommit(-1).build();
-    return pass(uncommitted).thenCombine(pass(uncommitted), (synced, _) -> synced);
+    isReplacing = true;
+    try {
+      return pass(uncommitted)
+          .thenCombine(pass(uncommitted), (synced, _) -> synced)
+          .whenComplete((_, _) -> isReplacing = false);
+    } catch (IOException | RuntimeException refused) {
+      isReplacing = false;
+      throw refused;
+    }
   }
 
   /**

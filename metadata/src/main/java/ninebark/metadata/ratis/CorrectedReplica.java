@@ -80,7 +80,7 @@ public final class CorrectedReplica {
             replica.getInfo(),
             groupCount,
             System::nanoTime,
-            () -> votes.isMember(replica.getId()) && guard.isComplete(),
+            () -> votes.isMember(replica.getId()) && guard.isComplete() && !appends.isReplacing(),
             () -> fitness.staysAway().isPresent());
     RatisInternals.setTimeouts(replica, timeouts);
   }

@@ -16,6 +16,7 @@ enum Correction {
       "ratis/CorrectedReplica", "inTurn(() -> appends.append(request))", "appends.append(request)"),
   COMPARED_COMMIT("ratis/Appends", "request.hasPreviousLog() ||", "true ||"),
   SYNCED_COMMIT("ratis/CorrectedReplica", "writing.availablePermits() == 0", "false"),
+  SYNCED_CANDIDATE("ratis/CorrectedReplica", "&& !appends.isReplacing()", ""),
   REPEATED_ENTRIES(
       "ratis/Appends", "return repeat(request, last);", "requireSynced(replica, last.getIndex());"),
   REPLACED_ENTRIES("ratis/Appends", "? replace(request)", "? pass(request)"),
