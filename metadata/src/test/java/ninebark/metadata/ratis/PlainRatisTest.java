@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import ninebark.metadata.raft.TestGroup;
@@ -454,23 +454,20 @@ class PlainRatisTest {
   void an_older_entry_overwrites_the_stored_members_of_a_snapshot() throws Exception {
     start("abc");
     append(entries(1, entry(1, 0, "abc"), entry(1, 1, "abcd"), entry(1, 2, "abcde")));
+    var lock = RaftLogBase.class.getDeclaredField("lock");
+    lock.setAccessible(true);
     var file =
         replica.getRaftStorage().getStorageDir().getCurrentDir().toPath().resolve("raft-meta.conf");
     try (var _ = ((RaftLogBase) replica.getRaftLog()).writeLock()) {
       replica.getRaftLog().updateCommitIndex(0, 1, false);
-      await("the read of the committed entry", this::isUpdaterWaitingForLog);
+      await(
+          "the read of the committed entry",
+          ((ReentrantReadWriteLock) lock.get(replica.getRaftLog()))::hasQueuedThreads);
       assertThat(sendSnapshot(1, 1, entry(1, 1, "abcd"))).isEqualTo(InstallSnapshotResult.SUCCESS);
       assertThat(file).hasBinaryContent(entry(1, 1, "abcd").toByteArray());
     }
     await("the older entry", () -> replica.getInfo().getLastAppliedIndex() == 0);
     assertThat(file).hasBinaryContent(entry(1, 0, "abc").toByteArray());
-  }
-
-  private boolean isUpdaterWaitingForLog() {
-    return Thread.getAllStackTraces().entrySet().stream()
-        .filter(each -> each.getKey().getName().endsWith(group + "-StateMachineUpdater"))
-        .flatMap(each -> Stream.of(each.getValue()))
-        .anyMatch(call -> call.getMethodName().equals("readLock"));
   }
 
   private void timeOut() throws ReflectiveOperationException {

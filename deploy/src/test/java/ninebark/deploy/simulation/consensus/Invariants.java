@@ -355,14 +355,14 @@ final class Invariants {
       Machine voter, RequestVoteRequestProto request, RequestVoteReplyProto reply) {
     var promised = promisesOf(voter);
     var own = TermIndex.valueOf(reply.getLastEntry());
-    // Even a refusal shows by which log the voter would have judged any other candidate.
+    // Even a refusal shows by which log the voter would have measured any other candidate.
     if (promised.acknowledged.ceilingKey(reply.getTerm()) == null && !voter.isResyncing(group)) {
-      judged(voter, reply.getTerm(), own);
+      compared(voter, reply.getTerm(), own);
     }
     if (reply.getServerReply().getSuccess() && !request.getPreVote()) {
       long term = request.getCandidateTerm();
       vote(voter, term, request.getServerRequest().getRequestorId().toStringUtf8());
-      judged(voter, term, TermIndex.valueOf(request.getCandidateLastEntry()));
+      compared(voter, term, TermIndex.valueOf(request.getCandidateLastEntry()));
       checkForgotten(voter, request);
       require(
           !voter.isResyncing(group) || voter.isNewcomer(group),
@@ -373,7 +373,7 @@ final class Invariants {
     }
   }
 
-  private void judged(Machine voter, long term, TermIndex last) {
+  private void compared(Machine voter, long term, TermIndex last) {
     promisesOf(voter).candidates.merge(term, last, BinaryOperator.minBy(Comparator.naturalOrder()));
     checkVotes(voter, term - 1);
   }
