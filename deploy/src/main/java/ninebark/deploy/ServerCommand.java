@@ -303,8 +303,7 @@ final class ServerCommand implements Callable<Integer> {
     try {
       while (!serveUntilEnd(settings, signal)) {
         // The drive with the index has failed, and the next start uses another drive. Or the first
-        // machine joins, and the next start is that of a member. Or a member has a new address, or
-        // is the last.
+        // machine joins, and the next start is that of a member. Or a member has a new address.
       }
     } finally {
       signal.closed();

@@ -19,7 +19,7 @@ public final class CommandOutput {
   private CommandOutput() {}
 
   /** Runs a command and returns what it prints. */
-  static synchronized String printed(int exitCode, String... arguments) {
+  static String printed(int exitCode, String... arguments) {
     var out = new ByteArrayOutputStream();
     run(out, exitCode, arguments);
     return out.toString(StandardCharsets.UTF_8);

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
@@ -49,7 +49,7 @@ final class TestMachines implements AutoCloseable {
   private final Map<String, InstantSource> clocks = new ConcurrentHashMap<>();
   private final Map<String, Map<String, String>> environments =
       new ConcurrentHashMap<>(Map.of("a", TestStore.KEYS));
-  private final Set<String> restarting = ConcurrentHashMap.newKeySet();
+  private final CountDownLatch restart = new CountDownLatch(1);
 
   /**
    * @param firstPorts returns the first port of each machine that becomes a member
@@ -87,25 +87,14 @@ final class TestMachines implements AutoCloseable {
    */
   void joinSecond(Callable<Void> duringRestart) throws Exception {
     var token = invite("a", "--own-address=" + nextAddress(), "--own-az=room-a");
-    joinServer("a", () -> join("b", token), duringRestart);
-  }
-
-  /** Runs the join of a machine to a single server. */
-  void joinServer(String name, Callable<Void> join, Callable<Void> duringRestart) throws Exception {
-    var second = new FutureTask<>(join);
+    var second = new FutureTask<Void>(() -> join("b", token));
     Thread.ofPlatform().daemon().start(second);
     // The command 'server' restarts the store in the same way.
-    Waiting.await(TIMEOUT, () -> restarting.remove(name) || second.isDone());
-    stop(name);
+    Waiting.await(TIMEOUT, () -> restart.getCount() == 0 || second.isDone());
+    stop("a");
     duringRestart.call();
-    start(name, Map.of());
+    start("a", Map.of());
     second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-  }
-
-  /** Stops a machine as soon as it asks for a restart. */
-  void stopForRestart(String name) {
-    Waiting.await(TIMEOUT, () -> restarting.remove(name));
-    stop(name);
   }
 
   /** Starts the members "a" and "b" at the same time, because each waits for the other. */
@@ -206,7 +195,7 @@ final class TestMachines implements AutoCloseable {
         name,
         ServerProcess.start(
             TestStore.configure(folder.resolve(name), yaml),
-            new Store.Growing(JoinOptions.read(options), () -> restarting.add(name)),
+            new Store.Growing(JoinOptions.read(options), restart::countDown),
             environments.getOrDefault(name, Map.of()),
             clocks.getOrDefault(name, InstantSource.system()),
             TestStore::fail));

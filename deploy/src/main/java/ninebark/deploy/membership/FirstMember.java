@@ -1,17 +1,29 @@
 package ninebark.deploy.membership;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import ninebark.deploy.setup.config.AvailableMemory;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.metadata.Query;
+import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.raft.IndexGroup;
+import ninebark.metadata.raft.IndexLimits;
+import ninebark.metadata.raft.IndexTransport;
+import ninebark.metadata.raft.RaftIndex;
+import ninebark.metadata.raft.RecoveredReplica;
+import ninebark.metadata.raft.ReplicaMembership;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
@@ -56,51 +68,57 @@ public final class FirstMember {
   /** Takes the steps that are left; none if the server is a member already. */
   public static void convert(DataFolder folder, NinebarkConfig config, MembershipFile file)
       throws IOException {
-    var change = new ReplicaChange(folder, file.get().self());
+    var draft = folder.root().resolve(DataFolder.INDEX + ".member");
     if (file.get().stage() == Membership.Stage.CONVERTING) {
       LOG.info("this server becomes the first machine of a cluster");
-      Files.deleteIfExists(folder.formerMember());
-      var disks = createReplica(change, config);
+      var disks = createReplica(folder, config, file.get().self(), draft);
       file.update(now -> now.withDisks(disks, Set.of()).with(Membership.Stage.MEMBER));
     }
-    change.install();
+    if (Files.exists(draft)) {
+      IndexMirrors.delete(folder.index(), LocalDisks.findDisks(folder.root(), folder.cluster()));
+      Folders.delete(folder.index());
+      Files.move(draft, folder.index(), StandardCopyOption.ATOMIC_MOVE);
+      Folders.sync(folder.root());
+    }
   }
 
-  /** Creates the draft of the new replica, and returns the disks of the server. */
-  private static List<DiskLocation> createReplica(ReplicaChange change, NinebarkConfig config)
-      throws IOException {
-    Folders.delete(change.draft());
+  /** Creates the new replica in a folder, and returns the disks of the server. */
+  private static List<DiskLocation> createReplica(
+      DataFolder folder, NinebarkConfig config, Machine self, Path draft) throws IOException {
+    var rows = folder.indexCopy();
+    Folders.delete(draft);
+    Folders.delete(rows);
     try (var memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config))) {
+      // This restores a replica that was lost since the server ran last.
+      IndexMirrors.open(
+              folder.index(), LocalDisks.findDisks(folder.root(), folder.cluster()), memory)
+          .close();
       ClusterMap map;
-      try (var index = change.openStandalone(memory)) {
+      try (var index =
+          RaftIndex.open(
+              folder.index(),
+              IndexLimits.DEFAULT,
+              memory,
+              InstantSource.system(),
+              new SimpleMeterRegistry(),
+              failure -> LOG.error("the index has failed", failure))) {
         map =
             index
                 .query(new Query.ReadClusterMap())
-                .orElseThrow(
-                    () -> new IOException(change.folder().index() + ": the index is empty"));
+                .orElseThrow(() -> new IOException(folder.index() + ": the index is empty"));
         var _ = index.finishUpgrade();
+        index.copyRows(rows);
       }
-      var _ = change.copyRows(memory);
-      change.createDraft(change.founder(), memory);
-      return change.self().has(ProcessRole.STORAGE) ? map.disks() : List.of();
-    }
-  }
-
-  /**
-   * Restores the lost replica of a cluster's only voter from its mirrors, as a single server does.
-   * With further voters, another replica may have newer entries.
-   */
-  public static void restoreOnlyVoter(DataFolder folder, Member member, RocksMemory memory)
-      throws IOException {
-    if (member.machines().voterCount() == 1) {
-      var change = new ReplicaChange(folder, member.self());
-      var mirrors = change.newerMirrors(change.disks(), memory);
-      if (mirrors.isPresent()) {
-        mirrors.get().restore("it is missing, damaged or outdated");
-      }
-      if (change.isStandalone()) {
-        change.run(change.founder(), memory);
-      }
+      var group = new IndexGroup(folder.cluster(), List.of(self.replica()));
+      RecoveredReplica.create(
+          draft,
+          new ReplicaMembership.InitialMember(
+              group, self.name(), new IndexTransport.PlaintextOnLoopback()),
+          rows,
+          memory,
+          Instant.now());
+      mark(draft);
+      return self.has(ProcessRole.STORAGE) ? map.disks() : List.of();
     }
   }
 }

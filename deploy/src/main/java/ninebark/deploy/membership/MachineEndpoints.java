@@ -9,8 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -78,10 +76,7 @@ public final class MachineEndpoints {
               request.parameter(ROLES).map(ProcessRole::parseAll).orElse(Set.of()),
               request.parameter(REPLACE),
               request.parameter(OWN_ADDRESS).map(JoinOptions::parseAddress),
-              request.parameter(OWN_AZ),
-              Stream.of(JoinReview.Loss.values())
-                  .filter(loss -> request.parameter(loss.option()).isPresent())
-                  .collect(Collectors.toSet()));
+              request.parameter(OWN_AZ));
       var inviter = made.inviter();
       return Response.json(
           new InvitationView(

@@ -101,7 +101,7 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   /**
    * @param silentGateways see {@link Member#silentGateways}
    */
-  public MemberStatus status(Set<String> silentGateways, int missingMirrorCount) {
+  public MemberStatus status(Set<String> silentGateways) {
     var machines = changes.machines().get();
     return new MemberStatus(
         earlierCodes.kinds(),
@@ -109,8 +109,10 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
         machines.removed().stream().map(Machine::name).collect(Collectors.toSet()),
         azs(machines, ProcessRole.INDEX),
         azs(machines, ProcessRole.GATEWAY),
-        silentGateways.stream().filter(name -> machines.member(name).isPresent()).sorted().toList(),
-        missingMirrorCount);
+        silentGateways.stream()
+            .filter(name -> machines.member(name).isPresent())
+            .sorted()
+            .toList());
   }
 
   private static Set<String> azs(Machines machines, ProcessRole role) {

@@ -53,10 +53,7 @@ public record Membership(
     CONVERTING,
     /** An empty machine that has its key, and asks to be admitted. */
     JOINING,
-    MEMBER,
-    /** The last member, whose next start turns it into a single server. */
-    @Since(3)
-    LEAVING
+    MEMBER
   }
 
   /**
@@ -74,11 +71,9 @@ public record Membership(
       int rootKeyCount,
       Optional<String> replaces,
       Optional<String> usedBy,
-      @Since(3) Set<ProcessRole> roles,
-      @Since(3) Set<JoinReview.Loss> acceptedLosses) {
+      @Since(3) Set<ProcessRole> roles) {
     public Invitation {
       roles = roles.isEmpty() ? ProcessRole.ALL : Set.copyOf(roles);
-      acceptedLosses = Set.copyOf(acceptedLosses);
     }
 
     /** Omits the secret. */

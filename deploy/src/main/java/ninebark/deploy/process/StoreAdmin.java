@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.audit.DenialEndpoints;
@@ -51,7 +50,6 @@ import ninebark.deploy.admin.tier.TierEndpoints;
 import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
 import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.membership.IndexVoter;
-import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.ListChanges;
 import ninebark.deploy.membership.MachineEndpoints;
 import ninebark.deploy.membership.Machines;
@@ -82,7 +80,6 @@ import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lifecycle.ClassOrder;
 import ninebark.metadata.mirror.IndexMirrors;
-import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
@@ -139,7 +136,6 @@ final class StoreAdmin {
     failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
     buckets = new AllBuckets(data.index, this::owners);
     members = data.member().map(this::listChanges);
-    data.admission.setReview(new JoinReview(planning(), data.map));
     upkeep = members.map(list -> resources.add(upkeep(list)));
     earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
@@ -205,26 +201,15 @@ final class StoreAdmin {
   }
 
   private MapUpkeep upkeep(ListChanges list) {
-    var hasRun = new AtomicBoolean();
     return new MapUpkeep(
         list.changes(),
-        () -> {
-          list.changes().updateOwnDisks(list.member().file());
-          // The first round may run during the start, which cannot be restarted.
-          if (hasRun.getAndSet(true)) {
-            data.admission.leaveIfAlone(list::obstacleToLeaving);
-          }
-        },
+        () -> list.changes().updateOwnDisks(list.member().file()),
         list.earlierCodes(),
         workers.isBackgroundLeader);
   }
 
   private Optional<MemberStatus> memberStatus() {
-    return upkeep.map(
-        present ->
-            present.status(
-                data.member().orElseThrow().silentGateways(),
-                data.cluster().orElseThrow().mirrors.map(MemberMirrors::missingCount).orElse(0)));
+    return upkeep.map(present -> present.status(data.member().orElseThrow().silentGateways()));
   }
 
   private Machines machines() {

@@ -189,13 +189,7 @@ final class StoreWorkers {
         new GroupEvacuation(
             core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
     return new EarlierCodes(
-        core.index(),
-        core.map(),
-        core.disks(),
-        core.classes(),
-        evacuation,
-        () -> clock.instant().minus(config.garbageCollection().grace()),
-        isBackgroundLeader);
+        core.index(), core.map(), core.disks(), core.classes(), evacuation, isBackgroundLeader);
   }
 
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {

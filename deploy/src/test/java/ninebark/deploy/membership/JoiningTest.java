@@ -153,7 +153,7 @@ class JoiningTest {
 
   private JoinToken invite() throws IOException {
     return admission
-        .invite(HOUR, Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Set.of())
+        .invite(HOUR, Set.of(), Optional.empty(), Optional.empty(), Optional.empty())
         .token();
   }
 
@@ -364,12 +364,7 @@ class JoiningTest {
 
     var named =
         admission.invite(
-            HOUR,
-            Set.of(),
-            Optional.of(before.name()),
-            Optional.empty(),
-            Optional.empty(),
-            Set.of());
+            HOUR, Set.of(), Optional.of(before.name()), Optional.empty(), Optional.empty());
     assertThat(join("third", withToken(named.token(), own)).machines().removed())
         .containsExactly(before.removed());
   }
@@ -477,12 +472,7 @@ class JoiningTest {
   private JoinToken inviteStorage() throws IOException {
     return admission
         .invite(
-            HOUR,
-            Set.of(ProcessRole.STORAGE),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Set.of())
+            HOUR, Set.of(ProcessRole.STORAGE), Optional.empty(), Optional.empty(), Optional.empty())
         .token();
   }
 

@@ -4,9 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.function.Consumer;
-import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.storagenode.shard.RocksMemory;
 
 /**
@@ -25,8 +23,7 @@ record ReplicaOptions(
     Consumer<Throwable> panic,
     Features features,
     Partitions.Observer observer,
-    DrivePositions drives,
-    Optional<MemberMirrors> mirrors) {
+    DrivePositions drives) {
   ReplicaOptions(
       IndexLimits limits,
       RocksMemory memory,
@@ -34,21 +31,7 @@ record ReplicaOptions(
       MeterRegistry registry,
       Consumer<Throwable> panic,
       DrivePositions drives) {
-    this(
-        limits,
-        memory,
-        clock,
-        registry,
-        panic,
-        Features.OF_THIS_BUILD,
-        _ -> {},
-        drives,
-        Optional.empty());
-  }
-
-  ReplicaOptions with(Optional<MemberMirrors> ofRoot) {
-    return new ReplicaOptions(
-        limits, memory, clock, registry, panic, features, observer, drives, ofRoot);
+    this(limits, memory, clock, registry, panic, Features.OF_THIS_BUILD, _ -> {}, drives);
   }
 
   /** Returns the options of the data partition's replica in this folder. It exports no metrics. */
@@ -61,7 +44,6 @@ record ReplicaOptions(
         failure -> panic.accept(PartitionReplica.recordDamage(folder, failure)),
         features,
         observer,
-        drives,
-        Optional.empty());
+        drives);
   }
 }

@@ -86,8 +86,7 @@ public final class TestGroup implements AutoCloseable {
                 panics::add,
                 features,
                 splits,
-                DrivePositions.none(),
-                Optional.empty()));
+                DrivePositions.none()));
     running.put(id, index);
     return index;
   }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
@@ -46,8 +45,7 @@ class UpgradeTest {
             },
             release,
             _ -> {},
-            DrivePositions.none(),
-            Optional.empty()));
+            DrivePositions.none()));
   }
 
   private static Reply enableVersioning(RaftIndex index) throws IOException {

@@ -21,7 +21,6 @@ import ninebark.metadata.PartitionUse;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.metadata.time.Timekeeper;
-import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
@@ -305,18 +304,6 @@ final class Findings {
         .containsAll(offline);
   }
 
-  /** Returns true if a drained disk is only in groups that re-encoding will empty. */
-  private boolean isLeftBehind(DiskId disk) {
-    var used =
-        snapshot.classes().stream()
-            .flatMap(one -> one.kinds().stream())
-            .map(StripeKind::scheme)
-            .toList();
-    return snapshot.map().draining().contains(disk)
-        && snapshot.map().groupsUsing(disk).stream()
-            .noneMatch(group -> used.contains(group.scheme()));
-  }
-
   private void failed(DiskLocation place) {
     long groups =
         snapshot.map().groupsUsing(place.disk()).stream()
@@ -324,8 +311,6 @@ final class Findings {
             .count();
     if (groups == 0) {
       report(FindingText.DISK_TAKEN_OVER, name(place), selector(place));
-    } else if (isLeftBehind(place.disk())) {
-      report(FindingText.DISK_GIVEN_UP, name(place));
     } else if (snapshot.hasLocalDisks()) {
       report(FindingText.DISK_FAILED, name(place), mayFailNow(), selector(place));
     } else {

@@ -18,7 +18,6 @@ import ninebark.storagenode.units.Amounts;
  * @param indexAzs the AZs of the members with the role index
  * @param gatewayAzs the AZs of the members with a gateway
  * @param offlineGateways the members that have no other role, and do not respond
- * @param missingMirrorCount the mirrors that the replica of this machine needs and lacks
  */
 public record MemberStatus(
     List<StripeKind> earlierKinds,
@@ -26,8 +25,7 @@ public record MemberStatus(
     Set<String> removed,
     Set<String> indexAzs,
     Set<String> gatewayAzs,
-    List<String> offlineGateways,
-    int missingMirrorCount) {
+    List<String> offlineGateways) {
   /** With fewer AZs, the index loses its majority when one of them fails. */
   private static final int NEEDED_AZS = 3;
 
@@ -53,12 +51,6 @@ public record MemberStatus(
       StatusSnapshot snapshot, List<StatusEvaluation.Az> azs, boolean isLossReported) {
     var found = new ArrayList<Finding>();
     offlineGateways.forEach(name -> found.add(FindingText.GATEWAY_OFFLINE.with(name, name)));
-    if (missingMirrorCount > 0) {
-      found.add(
-          FindingText.INDEX_MIRRORS_MISSING.with(
-              Amounts.count(
-                  missingMirrorCount, "mirror of the index is", "mirrors of the index are")));
-    }
     long azCount =
         snapshot.map().disks().stream()
             .filter(disk -> !removed.contains(disk.node()))

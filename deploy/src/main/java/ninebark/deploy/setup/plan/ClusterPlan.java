@@ -108,10 +108,7 @@ public final class ClusterPlan {
             });
     return map.withGroups(map.groups())
         .withDisks(map.disks().stream().map(disk -> disk.onNode(node, az)).toList())
-        .withCodes(
-            Optional.of(
-                new ChosenCodes(
-                    chosen, false, false, map.codes().map(ChosenCodes::demands).orElse(""))));
+        .withCodes(Optional.of(new ChosenCodes(chosen, false)));
   }
 
   /**

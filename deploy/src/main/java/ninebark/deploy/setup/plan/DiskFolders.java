@@ -57,11 +57,6 @@ public final class DiskFolders {
   public static final SharedSecret CREDENTIALS = new SharedSecret("credentials");
   public static final SharedSecret MEMBERSHIP = new SharedSecret(DataFolder.MEMBERSHIP);
 
-  /**
-   * The text that a former member shares instead, so that no older share revives its membership.
-   */
-  public static final String ENDED_MEMBERSHIP = "ninebark membership ended\n";
-
   private DiskFolders() {}
 
   /**
@@ -135,12 +130,7 @@ public final class DiskFolders {
       if (!config.disks().isEmpty()) {
         link(data, config, layout(config), identities);
       }
-      boolean hasEnded = hasMembershipEnded(data.root(), identities.keySet());
-      if (hasEnded && Files.notExists(data.formerMember())) {
-        Folders.write(data.formerMember(), "");
-      }
-      for (var secret :
-          hasEnded ? List.of(ROOT_KEY, CREDENTIALS) : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
+      for (var secret : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
       }
       FileSystemProbe.report(data, responding(config));
@@ -153,17 +143,8 @@ public final class DiskFolders {
 
   /** Returns true if the data folder or the drives show that this machine belongs to a cluster. */
   public static boolean hasMembership(NinebarkConfig config) throws IOException {
-    var disks = identities(config).keySet();
     return Files.exists(config.data().resolve(DataFolder.MEMBERSHIP))
-        || (MEMBERSHIP.hasShares(disks) && !hasMembershipEnded(config.data(), disks));
-  }
-
-  private static boolean hasMembershipEnded(Path data, Set<Path> disks) {
-    return Files.notExists(data.resolve(DataFolder.MEMBERSHIP))
-        && MEMBERSHIP
-            .find(disks)
-            .map(ENDED_MEMBERSHIP::equals)
-            .orElseGet(() -> Files.exists(data.resolve(DataFolder.FORMER_MEMBER)));
+        || MEMBERSHIP.hasShares(identities(config).keySet());
   }
 
   /** Returns the identities of the disks that can be read, by folder. */
