@@ -208,7 +208,6 @@ final class StoreWorkers {
                 traffic,
                 services,
                 meters));
-    host.replica().ifPresent(replica -> replica.consult(store::slowMachines));
     store.delegatePacksTo(new NodePacks(core.tasks(), core.map(), core.disks()::disk));
     return store;
   }

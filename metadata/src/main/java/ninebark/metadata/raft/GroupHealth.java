@@ -46,7 +46,6 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
    * @param links the same for its links, by the process at their other end
    * @param staysAway true if it would rather not lead
    * @param busyMillis the time for which its monitor has recently waited for a processor
-   * @param avoided the processes of the machines whose disks its gateway avoids as slow
    */
   record Server(
       String process,
@@ -54,15 +53,12 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
       long freeBytes,
       Map<String, Reading> links,
       boolean staysAway,
-      long busyMillis,
-      Set<String> avoided) {}
+      long busyMillis) {}
 
   enum Impairment {
     LINK("most other machines reach it late or not at all"),
     SPACE("its index drive is full"),
-    DRIVE("its index drive is slow or hangs"),
-    /** Shards reveal a link that loses packets much sooner than the small probes do. */
-    SHARDS("most other machines get their shards from it late");
+    DRIVE("its index drive is slow or hangs");
 
     final String description;
 
@@ -86,7 +82,6 @@ record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> cur
           suspect.freeBytes <= IndexFolder.RESERVE_BYTES
               && witness.freeBytes > IndexFolder.RESERVE_BYTES;
       case DRIVE -> isOutlier(witness, suspect.drive, witness.drive);
-      case SHARDS -> witness.avoided.contains(suspect.process);
       case LINK -> {
         var delay = witness.links.getOrDefault(suspect.process, Reading.NONE);
         yield isMajority(

@@ -8,16 +8,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.ratis.ServerFitness;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -71,8 +67,6 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private long roundCount;
   private long roundNanos;
-  private volatile Supplier<Set<String>> slowMachines = Set::of;
-  private volatile Set<String> avoided = Set.of();
 
   /** The sum of the times by which the recent rounds were late. */
   private volatile long busyNanos;
@@ -124,10 +118,6 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
     loop.start();
   }
 
-  void consult(Supplier<Set<String>> ofGateway) {
-    slowMachines = ofGateway;
-  }
-
   void add(UUID group, Succession succession) {
     successions.put(group, succession);
   }
@@ -138,12 +128,6 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
 
   private Duration run() {
     measureLoad();
-    avoided =
-        slowMachines.get().stream()
-            .flatMap(id -> Stream.ofNullable(links.get(id)))
-            .flatMap(link -> link.report.stream())
-            .map(GroupHealth.Server::process)
-            .collect(Collectors.toUnmodifiableSet());
     evaluate();
     successions.values().forEach(each -> each.check(of(each.replica())));
     if (++roundCount % ROUNDS_PER_IDLE_SYNC == 0) {
@@ -259,8 +243,7 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
         freeBytes,
         delays,
         staysAway().isPresent(),
-        TimeUnit.NANOSECONDS.toMillis(busyNanos),
-        avoided);
+        TimeUnit.NANOSECONDS.toMillis(busyNanos));
   }
 
   /** Answers a probe of one of this server's replicas. */

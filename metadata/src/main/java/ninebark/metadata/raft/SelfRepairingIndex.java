@@ -10,10 +10,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.metadata.Command;
 import ninebark.metadata.DamagedIndexException;
@@ -64,7 +62,6 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
   private volatile RaftIndex replica;
-  private volatile Supplier<Set<String>> slowMachines = Set::of;
   private volatile State state;
 
   /** A leader of release 0.2.0 stops a removed replica again after each of its restarts. */
@@ -379,7 +376,6 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         ReplicaResync.end(opening.path);
       }
       replica = opening.open(resync);
-      replica.health().consult(slowMachines);
     } catch (IOException | RuntimeException failure) {
       // The next start continues the resync.
       panic.accept(failure);
@@ -491,16 +487,6 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /**
-   * Lets the choice of leaders follow the gateway of this process, which starts after the index.
-   *
-   * @param ofGateway returns the machines whose disks it avoids as slow, and must not block
-   */
-  public void consult(Supplier<Set<String>> ofGateway) {
-    slowMachines = ofGateway;
-    replica.health().consult(ofGateway);
   }
 
   /** Returns why this server avoids leading, also for a while after the fault. Does not block. */

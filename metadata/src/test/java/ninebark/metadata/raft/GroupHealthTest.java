@@ -32,13 +32,7 @@ class GroupHealthTest {
       servers.put(
           ids.get(at),
           new GroupHealth.Server(
-              ids.get(at),
-              hang(drives, at),
-              number(freeMiB, at) << 20,
-              delays,
-              false,
-              0,
-              Set.of()));
+              ids.get(at), hang(drives, at), number(freeMiB, at) << 20, delays, false, 0));
     }
     return new GroupHealth(ids.size(), servers, Set.of(current.split(" ", -1)));
   }
@@ -118,33 +112,12 @@ class GroupHealthTest {
       long busyMillis, long delayMillis, boolean isImpaired) {
     var suspect =
         new GroupHealth.Server(
-            "",
-            new Reading(delayMillis, delayMillis),
-            Long.MAX_VALUE,
-            Map.of(),
-            false,
-            0,
-            Set.of());
+            "", new Reading(delayMillis, delayMillis), Long.MAX_VALUE, Map.of(), false, 0);
     var busy =
-        new GroupHealth.Server(
-            "", Reading.NONE, Long.MAX_VALUE, Map.of(), false, busyMillis, Set.of());
+        new GroupHealth.Server("", Reading.NONE, Long.MAX_VALUE, Map.of(), false, busyMillis);
     var servers = Map.of("a", suspect, "b", busy, "c", busy);
     assertThat(new GroupHealth(3, servers, servers.keySet()).impairment("a").isPresent())
         .isEqualTo(isImpaired);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"a, a, true", "a, none, false", "a, b, false"})
-  void a_member_is_impaired_if_a_majority_avoids_its_disks(
-      String byB, String byC, boolean isImpaired) {
-    var servers = Map.of("a", avoiding("a", "b"), "b", avoiding("b", byB), "c", avoiding("c", byC));
-    assertThat(new GroupHealth(3, servers, servers.keySet()).impairment("a").isPresent())
-        .isEqualTo(isImpaired);
-  }
-
-  private static GroupHealth.Server avoiding(String process, String other) {
-    return new GroupHealth.Server(
-        process, Reading.NONE, Long.MAX_VALUE, Map.of(), false, 0, Set.of(other));
   }
 
   private static GroupHealth.Server probed(long millis, int period) {
@@ -156,8 +129,7 @@ class GroupHealthTest {
       now += (probe % period == 0 ? millis : 1) * MILLI;
       delay.succeed(now);
     }
-    return new GroupHealth.Server(
-        "", delay.read(now), Long.MAX_VALUE, Map.of(), false, 0, Set.of());
+    return new GroupHealth.Server("", delay.read(now), Long.MAX_VALUE, Map.of(), false, 0);
   }
 
   @ParameterizedTest

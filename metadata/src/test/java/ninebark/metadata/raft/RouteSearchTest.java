@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import ninebark.metadata.raft.RouteSearch.Route;
 import org.junit.jupiter.api.Test;
 
@@ -13,8 +12,7 @@ class RouteSearchTest {
   private Route route = Route.to("a");
 
   private static Optional<ProbeReply> names(String leader, long term, boolean reachesIt) {
-    var server =
-        new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false, 0, Set.of());
+    var server = new GroupHealth.Server("", ProbeDelay.Reading.NONE, 0, Map.of(), false, 0);
     return Optional.of(new ProbeReply(term, Optional.of(leader), reachesIt, server));
   }
 

@@ -17,7 +17,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.Uninterruptibly;
 import ninebark.storagenode.failure.Probation;
@@ -128,19 +127,6 @@ final class DiskHealth {
   Set<DiskId> slowDisks() {
     return outliers.reported(System.nanoTime()).stream()
         .filter(this::isOnline)
-        .collect(Collectors.toSet());
-  }
-
-  Set<String> slowMachines() {
-    var slow = slowDisks();
-    var now = map.get();
-    return slow.stream()
-        .flatMap(disk -> now.location(disk).stream())
-        .filter(
-            place ->
-                now.domains().machine(place.disk()).drives().stream()
-                    .allMatch(drive -> slow.contains(drive.folders().getFirst().disk())))
-        .map(DiskLocation::node)
         .collect(Collectors.toSet());
   }
 
@@ -264,12 +250,7 @@ final class DiskHealth {
 
   private void judge(Request request, long peerNanos) {
     long least = minLagNanos(request.disk);
-    // A client waits while a drive is tried again, so a relapse needs less evidence.
-    int factor =
-        outliers.wasRecentlyExcluded(request.disk, System.nanoTime())
-            ? SLOW_FACTOR / 2
-            : SLOW_FACTOR;
-    long usual = Math.max(least + request.bytes * NANOS_PER_BYTE, factor * peerNanos);
+    long usual = Math.max(least + request.bytes * NANOS_PER_BYTE, SLOW_FACTOR * peerNanos);
     long allowed =
         isCongested() ? Math.max(CONGESTION_FACTOR * usual, CONGESTED_LAGS * least) : usual;
     long now = System.nanoTime();

@@ -111,12 +111,9 @@ final class Outliers {
         || !isMinority(troubled(tree, isOnline, now), tree.drives())) {
       return List.of();
     }
-    boolean isRelapse =
-        neighbours.stream()
-            .allMatch(each -> wasRecentlyExcluded(each.folders().getFirst().disk(), now));
     var excluded = new ArrayList<>(List.of(drive));
     if (!tree.isSingleServer()
-        && (isRelapse || neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3))) {
+        && neighbours.size() - healthy.size() >= Math.clamp(healthy.size(), 2, 3)) {
       excluded.addAll(healthy);
     }
     excluded.forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.start(now)));
@@ -134,7 +131,7 @@ final class Outliers {
     return isExcluded(drive.folders().getFirst().disk(), now);
   }
 
-  boolean wasRecentlyExcluded(DiskId disk, long now) {
+  private boolean wasRecentlyExcluded(DiskId disk, long now) {
     var exclusion = exclusions.get(disk);
     return exclusion != null && exclusion.isRecent(now);
   }

@@ -262,11 +262,6 @@ public final class StripeStore implements Stripes, AutoCloseable {
     return disks.health.slowDisks();
   }
 
-  /** Returns the machines whose disks are all among the {@link #slowDisks}. */
-  public Set<String> slowMachines() {
-    return disks.health.slowMachines();
-  }
-
   RemoteFetch remote() throws UnreadableException {
     return remote.orElseThrow(() -> new UnreadableException("this process reads no remote tiers"));
   }

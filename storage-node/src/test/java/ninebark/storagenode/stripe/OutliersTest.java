@@ -89,8 +89,6 @@ class OutliersTest {
     stall(30_000, 4, 6);
     assertThat(excluded()).containsExactly(4, 5, 6, 7);
     assertThat(secondsUntilTriedAgain()).isEqualTo(5);
-    stall(250, 5);
-    assertThat(excluded()).as("a relapse").containsExactly(4, 5, 6, 7);
   }
 
   @Test
