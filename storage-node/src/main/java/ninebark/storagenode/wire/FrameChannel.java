@@ -84,9 +84,10 @@ final class FrameChannel extends ChannelInboundHandlerAdapter {
     channel.config().setAllocator(PooledByteBufAllocator.DEFAULT);
     if (tls.isPresent()) {
       tls.get().setHandshakeTimeoutMillis(OPEN_TIMEOUT.toMillis());
-      // Pending requests fail only once the channel has closed, and a silent peer takes no
-      // farewell.
-      tls.get().setCloseNotifyFlushTimeoutMillis(CLOSE_TIMEOUT.toMillis());
+      if (tls.get().engine().getUseClientMode()) {
+        // Pending requests fail only when the channel closes, which a silent node must not delay.
+        tls.get().setCloseNotifyFlushTimeoutMillis(CLOSE_TIMEOUT.toMillis());
+      }
       // Encrypts each shard into one buffer, instead of one buffer for each record of 16 KiB.
       tls.get().setWrapDataSize(0);
       channel.pipeline().addLast(tls.get());

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
@@ -297,6 +298,14 @@ public final class WireServer implements AutoCloseable {
   }
 
   private void stopThreads() {
+    // A loop that shuts down closes its channels first, which would lose the replies in its queue.
+    for (var loop : loops) {
+      try {
+        var _ = loop.submit(() -> {}).awaitUninterruptibly();
+      } catch (RejectedExecutionException _) {
+        // The server was closed before.
+      }
+    }
     var accepting = acceptor.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     var looping = loops.shutdownGracefully(0, 2, TimeUnit.SECONDS);
     accepting.awaitUninterruptibly();
