@@ -28,7 +28,7 @@ final class Succession {
   /** Rounds of the monitor for which a follower waits for each better successor. */
   private static final int ROUNDS_PER_RANK = 4;
 
-  /** Longer than the flush before a snapshot takes on a hard disk. */
+  /** As long as possible, given that clients must be served again within three seconds. */
   private static final int STALL_ROUNDS = 7;
 
   private final RaftServer.Division replica;
