@@ -159,7 +159,7 @@ garbage-collection:
   # Time for which data of deleted objects stays on the disks, unless they are nearly full. At least the interval of snapshots; or
   # 0 s to free it at once, so that 'ninebark recover index' cannot restore objects that changed since the snapshot.
   grace: 15 min
-  # Age from which data of unfinished uploads is deleted. Keep it longer than your slowest upload of an object or part.
+  # Age from which data of unfinished uploads is deleted. Keep it longer than your slowest upload of an object or part. A change of the erasure code waits for running uploads only as long as grace, and at least 30 seconds.
   orphan-age: 1 d
   # Time without a new part after which a multipart upload is aborted, in every bucket, such as 7 d. At least orphan-age.
   # With null, uploads stay until a client or a lifecycle rule aborts them; 'ninebark bucket uploads' lists them.

@@ -22,6 +22,8 @@ import ninebark.deploy.admin.recover.RecoveryNodes;
 import ninebark.deploy.admin.recover.RecoverySources;
 import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.FirstMember;
+import ninebark.deploy.membership.LastMember;
+import ninebark.deploy.membership.Survivor;
 import ninebark.deploy.process.OpenResources;
 import ninebark.deploy.process.Store;
 import ninebark.deploy.setup.config.AvailableMemory;
@@ -31,6 +33,7 @@ import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.minio.MinioVariables;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.deploy.setup.text.Terminal;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.lifecycle.backup.RecoveryRequest;
 import ninebark.metadata.mirror.IndexMirrors;
@@ -95,10 +98,25 @@ final class RecoverCommand extends CommandGroup {
         "    --tier COLD=https://s3.example.org/cold --tier-profile COLD=cold",
         ""
       })
-  int store(@Mixin ServerOptions server, @Mixin RecoverySources sources) throws Exception {
+  int store(
+      @Mixin ServerOptions server,
+      @Mixin RecoverySources sources,
+      @Option(
+              names = "--alone",
+              description =
+                  "All other machines of the cluster are lost for good. This stopped machine becomes a single server, with its replica of the index and all drives that its configuration lists.")
+          boolean isAlone,
+      @Option(
+              names = "--yes",
+              description = "With --alone: give up the other machines without a question.")
+          boolean isConfirmed)
+      throws Exception {
     var request = sources.request(environment);
     try {
       var config = server.config();
+      if (isAlone && !leaveCluster(config, isConfirmed)) {
+        return CommandLine.ExitCode.SOFTWARE;
+      }
       var running =
           LocalServer.find(Optional.of(config.data()).filter(_ -> server.isPresent()), environment);
       if (running.isPresent()) {
@@ -107,7 +125,7 @@ final class RecoverCommand extends CommandGroup {
       if (isMember(config)) {
         throw new IOException(
             "found no running gateway on this machine. In a cluster, run 'ninebark recover index' if"
-                + " the index is lost, start all processes, and repeat this command beside a gateway");
+                + " the index is lost, start all processes, and repeat this command beside a gateway. If all other machines are lost, add --alone");
       }
       if (!recoverIndexIfLost(config) && !sources.isPresent()) {
         throw new IOException(
@@ -118,6 +136,55 @@ final class RecoverCommand extends CommandGroup {
       report("ninebark: " + unusable.getMessage());
       return CommandLine.ExitCode.USAGE;
     }
+  }
+
+  /**
+   * Makes a single server of a member, unless that was done before. Returns false without consent.
+   */
+  private boolean leaveCluster(NinebarkConfig config, boolean isConfirmed)
+      throws IOException, ConfigException {
+    if (!DiskFolders.hasMembership(config)) {
+      return true;
+    }
+    Survivor.requireOneIdentity(config);
+    try (var data = DiskFolders.open(config)) {
+      if (ClusterIdentity.existsIn(data.root())) {
+        try (var survivor = new Survivor(data, config)) {
+          if (!survivor.leave(text -> confirms(text, isConfirmed))) {
+            return false;
+          }
+        }
+      }
+      LastMember.convert(data, config);
+      return true;
+    }
+  }
+
+  private int foundIndex(NinebarkConfig config, boolean isConfirmed)
+      throws IOException, ConfigException {
+    if (!DiskFolders.hasMembership(config)) {
+      throw new IOException(
+          config.data() + ": found no member of a cluster; leave out --from-replica");
+    }
+    Survivor.requireOneIdentity(config);
+    try (var data = DiskFolders.open(config);
+        var survivor = new Survivor(data, config)) {
+      if (!survivor.foundIndex(text -> confirms(text, isConfirmed))) {
+        return CommandLine.ExitCode.SOFTWARE;
+      }
+      print(
+          "Move the folder 'index' away on all other machines that have one. Then start all machines, and run 'ninebark recover resume'.\n");
+      return CommandLine.ExitCode.OK;
+    }
+  }
+
+  private boolean confirms(String consequences, boolean isConfirmed) {
+    print(consequences + "\n");
+    if (isConfirmed || Terminal.confirms("Continue?")) {
+      return true;
+    }
+    report("Nothing was changed: add --yes to continue.");
+    return false;
   }
 
   /** Returns false if the disks have never had a store. */
@@ -271,7 +338,7 @@ final class RecoverCommand extends CommandGroup {
         "",
         "The server must be stopped. An existing index is never changed, unless it is" + " empty.",
         "",
-        "In a cluster: move the folder 'index' away on all machines that have one, start all machines, and run this command with --data on one that has the role index. They continue by themselves.",
+        "In a cluster, prefer --from-replica, which loses less. Otherwise move the folder 'index' away on all machines that have one, start all machines, and run this command with --data on one that has the role index. They continue by themselves.",
         ""
       })
   int index(
@@ -282,6 +349,13 @@ final class RecoverCommand extends CommandGroup {
               description =
                   "A storage node that is lost for good. The recovery goes on without its shards. May be repeated.")
           List<String> lost,
+      @Option(
+              names = "--from-replica",
+              description =
+                  "In a cluster whose index has lost its majority: continue from the replica or the mirrors of this machine, instead of a snapshot. Stop all machines first.")
+          boolean isFromReplica,
+      @Option(names = "--yes", description = "With --from-replica: do it without a question.")
+          boolean isConfirmed,
       @Option(names = "--dry-run", description = "Only print what would be recovered.") boolean dry,
       @Option(names = "--list", description = "Print each object that is newer than the snapshot.")
           boolean list,
@@ -290,6 +364,13 @@ final class RecoverCommand extends CommandGroup {
     NinebarkConfig config;
     try {
       config = server.config();
+      if (isFromReplica) {
+        if (dry || json) {
+          throw new ConfigException(
+              "command line", List.of("--from-replica has neither a dry run nor JSON"));
+        }
+        return foundIndex(config, isConfirmed);
+      }
       if (!isMember(config)) {
         var mirror = recoverFromMirror(config, dry);
         if (mirror.isPresent()) {
@@ -376,6 +457,7 @@ final class RecoverCommand extends CommandGroup {
       IndexRecovery.DiskAccess connect;
       Disks disks;
       if (membership.isPresent()) {
+        Survivor.requireNoMirror(data, memory);
         var nodes = resources.add(membership.get().connect(lost, meters));
         var givenUp = new HashSet<>(lost);
         membership.get().machines().removed().forEach(one -> givenUp.add(one.name()));
@@ -407,10 +489,8 @@ final class RecoverCommand extends CommandGroup {
         return recovery.dryRun();
       }
       var result = recovery.recover(data.index());
-      if (membership.isEmpty()) {
-        IndexMirrors.supersede(
-            data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory);
-      }
+      IndexMirrors.supersede(
+          data.index(), LocalDisks.findDisks(data.root(), data.cluster()), memory);
       return result;
     }
   }

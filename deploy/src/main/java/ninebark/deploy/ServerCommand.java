@@ -303,7 +303,8 @@ final class ServerCommand implements Callable<Integer> {
     try {
       while (!serveUntilEnd(settings, signal)) {
         // The drive with the index has failed, and the next start uses another drive. Or the first
-        // machine joins, and the next start is that of a member. Or a member has a new address.
+        // machine joins, and the next start is that of a member. Or a member has a new address, or
+        // is the last.
       }
     } finally {
       signal.closed();

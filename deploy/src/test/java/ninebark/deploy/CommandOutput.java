@@ -8,7 +8,6 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,7 +18,7 @@ public final class CommandOutput {
   private CommandOutput() {}
 
   /** Runs a command and returns what it prints. */
-  static String printed(int exitCode, String... arguments) {
+  static synchronized String printed(int exitCode, String... arguments) {
     var out = new ByteArrayOutputStream();
     run(out, exitCode, arguments);
     return out.toString(StandardCharsets.UTF_8);
@@ -37,8 +36,8 @@ public final class CommandOutput {
     return exitCode + " " + out;
   }
 
-  public static void recoverIndex(Path config) {
-    succeed(new RecoverCommand(), "index", "--config=" + config);
+  public static void recover(String... arguments) {
+    succeed(new RecoverCommand(), arguments);
   }
 
   /** Runs a command that must succeed. */

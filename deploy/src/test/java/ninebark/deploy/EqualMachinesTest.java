@@ -67,7 +67,7 @@ class EqualMachinesTest {
 
     machines.joinSecond();
     assertThat(findings("b"))
-        .contains("the store stops while either of them is down", "recent small objects are lost");
+        .contains("the store stops while either of them is down", "must be recovered");
     assertThat(machines.pages("b").page("/health/redundant").statusCode()).isEqualTo(503);
 
     machines.join("c", machines.invite("b"));
@@ -245,44 +245,6 @@ class EqualMachinesTest {
       s3.putObject(r -> r.bucket("kept").key("after"), RequestBody.fromBytes(body("after")));
     }
     assertHas(() -> machines.client("a"), List.of("after"));
-  }
-
-  @Test
-  @Tag("soak")
-  void three_machines_become_two() throws Exception {
-    startTwoThatEraseQuickly();
-    machines.join("c", machines.invite("b"));
-    Owner.upload(machines.client("c"), "before");
-    drainFirstMachine("two AZs would remain");
-    Owner.verify(machines.client("c"), "before", "during");
-  }
-
-  @Test
-  @Tag("soak")
-  void two_machines_become_one() throws Exception {
-    startTwoThatEraseQuickly();
-    Owner.upload(machines.client("b"), "before");
-    drainFirstMachine("one AZ would remain");
-    machines.stop("b");
-    machines.start("b", Map.of());
-    Owner.upload(machines.client("b"), "after");
-    Owner.verify(machines.client("b"), "before", "during", "after");
-  }
-
-  private void startTwoThatEraseQuickly() throws Exception {
-    List.of("a", "b", "c").forEach(name -> machines.configure(name, Owner.QUICK_ERASURE));
-    machines.start("a", Map.of());
-    machines.joinSecond();
-  }
-
-  private void drainFirstMachine(String warning) throws Exception {
-    var name = machines.membership("a").self().name();
-    assertThat(CommandOutput.printed(1, "node", "drain", name, "--yes", data("b")))
-        .contains(warning);
-    CommandOutput.printed(0, "node", "drain", name, "--yes", "--accept-less-protection", data("b"));
-    Owner.upload(machines.client("b"), "during");
-    new Owner(machines.pages("b")).remove(Map.of("node", name));
-    machines.stop("a");
   }
 
   private String data(String name) {

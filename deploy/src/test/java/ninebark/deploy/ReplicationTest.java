@@ -315,7 +315,8 @@ class ReplicationTest {
         .filter(
             line ->
                 line.startsWith("WARNING ")
-                    && !line.contains("the replicas of the index are in only 1 AZ"))
+                    && !line.contains("the replicas of the index are in only 1 AZ")
+                    && !line.contains("the index has fewer than three replicas"))
         .toList();
   }
 

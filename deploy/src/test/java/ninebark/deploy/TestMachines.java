@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
@@ -49,7 +49,7 @@ final class TestMachines implements AutoCloseable {
   private final Map<String, InstantSource> clocks = new ConcurrentHashMap<>();
   private final Map<String, Map<String, String>> environments =
       new ConcurrentHashMap<>(Map.of("a", TestStore.KEYS));
-  private final CountDownLatch restart = new CountDownLatch(1);
+  private final Set<String> restarting = ConcurrentHashMap.newKeySet();
 
   /**
    * @param firstPorts returns the first port of each machine that becomes a member
@@ -87,14 +87,25 @@ final class TestMachines implements AutoCloseable {
    */
   void joinSecond(Callable<Void> duringRestart) throws Exception {
     var token = invite("a", "--own-address=" + nextAddress(), "--own-az=room-a");
-    var second = new FutureTask<Void>(() -> join("b", token));
+    joinServer("a", () -> join("b", token), duringRestart);
+  }
+
+  /** Runs the join of a machine to a single server. */
+  void joinServer(String name, Callable<Void> join, Callable<Void> duringRestart) throws Exception {
+    var second = new FutureTask<>(join);
     Thread.ofPlatform().daemon().start(second);
     // The command 'server' restarts the store in the same way.
-    Waiting.await(TIMEOUT, () -> restart.getCount() == 0 || second.isDone());
-    stop("a");
+    Waiting.await(TIMEOUT, () -> restarting.remove(name) || second.isDone());
+    stop(name);
     duringRestart.call();
-    start("a", Map.of());
+    start(name, Map.of());
     second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /** Stops a machine as soon as it asks for a restart. */
+  void stopForRestart(String name) {
+    Waiting.await(TIMEOUT, () -> restarting.remove(name));
+    stop(name);
   }
 
   /** Starts the members "a" and "b" at the same time, because each waits for the other. */
@@ -195,7 +206,7 @@ final class TestMachines implements AutoCloseable {
         name,
         ServerProcess.start(
             TestStore.configure(folder.resolve(name), yaml),
-            new Store.Growing(JoinOptions.read(options), restart::countDown),
+            new Store.Growing(JoinOptions.read(options), () -> restarting.add(name)),
             environments.getOrDefault(name, Map.of()),
             clocks.getOrDefault(name, InstantSource.system()),
             TestStore::fail));

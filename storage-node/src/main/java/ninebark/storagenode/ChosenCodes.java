@@ -12,11 +12,14 @@ import ninebark.storagenode.record.Since;
  * @param keepsSpare true if stripes should survive the loss of an AZ and one more disk. No move may
  *     then take that spare shard from a placement group that has it
  * @param isOfSingleServer true if the store is not a cluster
+ * @param demands a digest of the settings for which the codes were chosen; empty if it is unknown.
+ *     While it stays the same, further drives lower neither parity nor space
  */
 public record ChosenCodes(
     Map<String, Schemes> byClass,
     boolean keepsSpare,
-    @Since(ChosenCodes.RESHAPING_LEVEL) boolean isOfSingleServer) {
+    @Since(ChosenCodes.RESHAPING_LEVEL) boolean isOfSingleServer,
+    @Since(ChosenCodes.RESHAPING_LEVEL) String demands) {
   /**
    * The feature level from which a single server records its codes, and from which codes follow the
    * sizes of drives and can become narrower.
@@ -32,7 +35,7 @@ public record ChosenCodes(
 
   /** Creates the codes of a cluster. */
   public ChosenCodes(Map<String, Schemes> byClass, boolean keepsSpare) {
-    this(byClass, keepsSpare, false);
+    this(byClass, keepsSpare, false, "");
   }
 
   /** Returns true if the scheme was chosen for some class. */

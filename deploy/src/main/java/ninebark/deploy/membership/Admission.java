@@ -58,6 +58,7 @@ public final class Admission implements AutoCloseable {
   private volatile Optional<MembershipFile> file = Optional.empty();
   private volatile Optional<StoreKeys> storeKeys = Optional.empty();
   private volatile Optional<Cluster> cluster = Optional.empty();
+  private volatile Optional<JoinReview> review = Optional.empty();
   private volatile Conditions conditions = Optional::empty;
   private volatile Supplier<Links> links = () -> Links.NONE;
 
@@ -141,6 +142,10 @@ public final class Admission implements AutoCloseable {
     storeKeys = Optional.of(keys);
   }
 
+  public void setReview(JoinReview ofStore) {
+    review = Optional.of(ofStore);
+  }
+
   public void setLinks(Supplier<Links> own) {
     links = own;
   }
@@ -162,7 +167,8 @@ public final class Admission implements AutoCloseable {
       Set<ProcessRole> roles,
       Optional<String> replaces,
       Optional<InetSocketAddress> ownAddress,
-      Optional<String> ownAz)
+      Optional<String> ownAz,
+      Set<JoinReview.Loss> acceptedLosses)
       throws IOException {
     lock.lock();
     try {
@@ -178,14 +184,18 @@ public final class Admission implements AutoCloseable {
         }
         openSingle(options.with(ownAddress, ownAz));
       }
-      return invite(file.orElseThrow(), validity, roles, replaces);
+      return invite(file.orElseThrow(), validity, roles, replaces, acceptedLosses);
     } finally {
       lock.unlock();
     }
   }
 
   private Token invite(
-      MembershipFile member, Duration validity, Set<ProcessRole> wished, Optional<String> replaces)
+      MembershipFile member,
+      Duration validity,
+      Set<ProcessRole> wished,
+      Optional<String> replaces,
+      Set<JoinReview.Loss> acceptedLosses)
       throws IOException {
     var own = member.get();
     var self = own.self();
@@ -208,9 +218,33 @@ public final class Admission implements AutoCloseable {
     var expiry = now.plus(validity);
     invitations.add(
         new Membership.Invitation(
-            token.secretText(), expiry, rootKeyCount(), replaces, Optional.empty(), roles));
+            token.secretText(),
+            expiry,
+            rootKeyCount(),
+            replaces,
+            Optional.empty(),
+            roles,
+            acceptedLosses));
     member.update(current -> current.withInvitations(invitations));
     return new Token(token, self, expiry, roles);
+  }
+
+  /**
+   * Restarts the last member of a cluster as a single server, as soon as these conditions allow.
+   */
+  public void leaveIfAlone(Conditions ofServer) throws IOException {
+    if (!lock.tryLock()) {
+      return;
+    }
+    try {
+      var member = file.filter(one -> LastMember.isLeftAlone(one.get(), clock.instant()));
+      if (member.isPresent() && ofServer.obstacle().isEmpty()) {
+        member.get().update(now -> now.with(Membership.Stage.LEAVING));
+        restart.run();
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   private int rootKeyCount() {
@@ -323,7 +357,7 @@ public final class Admission implements AutoCloseable {
     if (invitation.flatMap(one -> one.usedBy()).filter(user -> !user.equals(key)).isPresent()) {
       return MemberReply.refused("another machine has used the token" + NEW_TOKEN);
     }
-    if (storeKeys.isEmpty()) {
+    if (storeKeys.isEmpty() || member.get().stage() == Membership.Stage.LEAVING) {
       return MemberReply.notYet("it is starting");
     }
     if (storeKeys.get().place().isProtected()
@@ -385,6 +419,9 @@ public final class Admission implements AutoCloseable {
     }
     var _ = applicant.admitted(machines, key, Optional.empty());
     requireReachable(member, applicant, key);
+    // A gateway that is still starting has no review yet, and must not admit without it below.
+    boolean isRunning = cluster.isPresent();
+    var result = review(member, machines, key, applicant, invitation);
     if (invitation.isPresent()) {
       markUsed(member, invitation.get(), key);
     }
@@ -392,10 +429,49 @@ public final class Admission implements AutoCloseable {
       member.update(now -> now.with(Membership.Stage.CONVERTING));
       restart.run();
     }
-    if (cluster.isEmpty()) {
+    if (!isRunning) {
       return MemberReply.notYet("it is starting as a member of the cluster");
     }
-    return add(member, machines, key, applicant, invitation);
+    var reply = add(member, machines, key, applicant, invitation);
+    return reply.outcome() == MemberReply.Outcome.GRANTED ? reply.withReason(result) : reply;
+  }
+
+  /** Machines with the cluster's secret join unattended, so their operator cannot be asked. */
+  private String review(
+      MembershipFile member,
+      Machines machines,
+      String key,
+      Applicant applicant,
+      Optional<Membership.Invitation> invitation)
+      throws IOException {
+    if (review.isEmpty()) {
+      return "";
+    }
+    var replaced = replaced(machines, applicant, invitation).stream().findFirst();
+    var added = applicant.admitted(machines, key, replaced);
+    var next = replaced.map(old -> machines.with(old.removed())).orElse(machines).with(added);
+    return review
+        .get()
+        .check(
+            member.get().self(),
+            next,
+            added,
+            applicant.drives(),
+            invitation
+                .map(Membership.Invitation::acceptedLosses)
+                .orElse(Set.of(JoinReview.Loss.values())));
+  }
+
+  private static List<Machine> replaced(
+      Machines machines, Applicant applicant, Optional<Membership.Invitation> invitation) {
+    return machines.all().stream()
+        .filter(
+            one ->
+                invitation.isPresent()
+                    ? invitation.get().replaces().equals(Optional.of(one.name()))
+                    : one.address().equals(applicant.address()))
+        .sorted(Comparator.comparing(Machine::isRemoved))
+        .toList();
   }
 
   private void requireValid(Membership.Invitation invitation) {
@@ -437,7 +513,8 @@ public final class Admission implements AutoCloseable {
             used.rootKeyCount(),
             used.replaces(),
             Optional.of(key),
-            used.roles()));
+            used.roles(),
+            used.acceptedLosses()));
     member.update(now -> now.withInvitations(invitations));
   }
 
@@ -469,15 +546,7 @@ public final class Admission implements AutoCloseable {
       Applicant applicant,
       Optional<Membership.Invitation> invitation)
       throws IOException {
-    var replaced =
-        machines.all().stream()
-            .filter(
-                one ->
-                    invitation.isPresent()
-                        ? invitation.get().replaces().equals(Optional.of(one.name()))
-                        : one.address().equals(applicant.address()))
-            .sorted(Comparator.comparing(Machine::isRemoved))
-            .toList();
+    var replaced = replaced(machines, applicant, invitation);
     for (var old : replaced) {
       var refusal = cluster.orElseThrow().removeReplaced(old);
       if (refusal.isPresent()) {

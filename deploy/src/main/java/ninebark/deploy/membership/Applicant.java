@@ -1,9 +1,11 @@
 package ninebark.deploy.membership;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.record.Since;
 import ninebark.storagenode.trust.ProcessRole;
 
@@ -17,6 +19,7 @@ import ninebark.storagenode.trust.ProcessRole;
  * @param publicKey for the certificate of a machine that only stores; release 0.2.0 sends none
  * @param converted present if it belongs to this cluster already, but not under its present
  *     authority
+ * @param drives one for each disk that it will create; release 0.2.0 sends none
  */
 public record Applicant(
     String name,
@@ -26,14 +29,34 @@ public record Applicant(
     boolean protectsRootKey,
     @Since(3) Set<ProcessRole> roles,
     @Since(3) String publicKey,
-    @Since(3) Optional<Converted> converted) {
+    @Since(3) Optional<Converted> converted,
+    @Since(3) List<Drive> drives) {
+
+  /** Creates an applicant that brings no new drives. */
+  public Applicant(
+      String name,
+      Optional<String> az,
+      String host,
+      int port,
+      boolean protectsRootKey,
+      Set<ProcessRole> roles,
+      String publicKey,
+      Optional<Converted> converted) {
+    this(name, az, host, port, protectsRootKey, roles, publicKey, converted, List.of());
+  }
+
+  Applicant withDrives(List<Drive> own) {
+    return new Applicant(name, az, host, port, protectsRootKey, roles, publicKey, converted, own);
+  }
+
   /**
    * @param raftAddress the address that its index replica had, if it was one of a Raft group
    */
   public record Converted(UUID cluster, Optional<String> raftAddress) {}
 
   Applicant withRoles(Set<ProcessRole> granted) {
-    return new Applicant(name, az, host, port, protectsRootKey, granted, publicKey, converted);
+    return new Applicant(
+        name, az, host, port, protectsRootKey, granted, publicKey, converted, drives);
   }
 
   public InetSocketAddress address() {

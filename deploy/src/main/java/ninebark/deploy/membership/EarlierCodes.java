@@ -2,6 +2,7 @@ package ninebark.deploy.membership;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -9,7 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.pack.GroupEvacuation;
@@ -19,10 +23,13 @@ import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
+import ninebark.storagenode.StoredShard;
 import ninebark.storagenode.StripeId;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -49,12 +56,16 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EarlierCodes.class);
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
+  /** More uncommitted shards of one group on one disk are left to the consistency check. */
+  private static final int MAX_ORPHANS = 1000;
+
   private final Index index;
   private final CurrentClusterMap current;
   private final Disks disks;
   private final StorageClasses classes;
   private final BooleanSupplier mayWork;
   private final GroupEvacuation evacuation;
+  private final Supplier<Instant> abandonedBefore;
   private final BackgroundLoop loop;
 
   /**
@@ -74,13 +85,18 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
    */
   private record Measured(Set<GroupId> empty, long bytes) {}
 
+  /**
+   * @param abandonedBefore returns the time before which uncommitted stripes are not waited for
+   */
   public EarlierCodes(
       Index index,
       CurrentClusterMap current,
       Disks disks,
       StorageClasses classes,
       GroupEvacuation evacuation,
+      Supplier<Instant> abandonedBefore,
       BooleanSupplier isBackgroundLeader) {
+    this.abandonedBefore = abandonedBefore;
     this.index = index;
     this.current = current;
     this.disks = disks;
@@ -205,13 +221,15 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
     var byScheme = map.groups().stream().collect(Collectors.groupingBy(PlacementGroup::scheme));
     for (var groups : byScheme.values()) {
       // The group with the highest number stays, because a new group would get its number.
-      // Groups with shards are not closed, so that a running upload can still be committed.
+      // Groups with recent shards are not closed, so that a running upload can still be committed.
       if (isKnown(groups.getFirst())
           && empty.containsAll(ids(groups))
           && !ids(groups).contains(new GroupId(map.nextGroupNumber() - 1))
-          && !mayHaveShards(map, groups)) {
-        if (current.removeGroups(map, ids(groups), () -> !mayHaveShards(map, groups))) {
+          && !mayBeNeeded(map, groups)) {
+        if (current.removeGroups(
+            map, ids(groups), () -> !mayBeNeeded(map, groups) && mayWork.getAsBoolean())) {
           LOG.info("nothing is stored with {} any more", groups.getFirst().scheme());
+          eraseOrphans(groups);
         } else if (map.domains().isSingleServer()) {
           // No other thread would open them if the drain were cancelled during the next walk.
           current.reopenGroups();
@@ -227,25 +245,58 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   }
 
   /**
-   * Returns false if no disk has a shard of these groups. The ledger alone would overlook deleted
-   * data that a snapshot of the index still needs, and slow uploads that are not committed yet.
+   * Returns false if the disks have only orphans in these groups. The ledger alone would overlook
+   * deleted data that a snapshot of the index still needs, and slow uploads that are not committed
+   * yet. Orphans do not count, because a single interrupted upload would otherwise delay a drain by
+   * a day.
    */
-  private boolean mayHaveShards(ClusterMap map, List<PlacementGroup> groups) throws IOException {
+  private boolean mayBeNeeded(ClusterMap map, List<PlacementGroup> groups) throws IOException {
+    var limit = abandonedBefore.get();
     for (var group : groups) {
-      var first = Optional.of(new ShardKey(group.id(), new StripeId(0, 0), 0));
-      for (int shard = 0; shard < group.disks().size(); shard++) {
-        for (var id : group.disksOf(shard)) {
-          var disk = disks.disk(id);
-          if (disk.isPresent()
-              ? disk.get().list(first, 1).stream()
-                  .anyMatch(found -> found.key().group().equals(group.id()))
-              : !map.failed().contains(id)) {
+      for (var id : disksOf(group)) {
+        var disk = disks.disk(id);
+        if (disk.isEmpty()) {
+          if (!map.failed().contains(id)) {
             return true;
           }
+          continue;
+        }
+        var stripes = shards(disk.get(), group).stream().map(ShardKey::stripe).toList();
+        if (stripes.size() == MAX_ORPHANS
+            || stripes.stream().anyMatch(stripe -> stripe.created().isAfter(limit))
+            || !Query.FindKnownStripes.inPages(index, stripes).isEmpty()) {
+          return true;
         }
       }
     }
     return false;
+  }
+
+  /** Only the removal of their group makes it certain that these stripes are never committed. */
+  private void eraseOrphans(List<PlacementGroup> removed) throws IOException {
+    for (var group : removed) {
+      for (var disk : disksOf(group).stream().flatMap(id -> disks.disk(id).stream()).toList()) {
+        var orphans = shards(disk, group);
+        if (!orphans.isEmpty()) {
+          disk.erase(orphans);
+        }
+      }
+    }
+  }
+
+  private static List<DiskId> disksOf(PlacementGroup group) {
+    return IntStream.range(0, group.disks().size())
+        .mapToObj(group::disksOf)
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<ShardKey> shards(ShardDisk disk, PlacementGroup group) throws IOException {
+    var first = Optional.of(new ShardKey(group.id(), new StripeId(0, 0), 0));
+    Predicate<StoredShard> isOwn = found -> found.key().group().equals(group.id());
+    return disk.list(first, 1).stream().noneMatch(isOwn)
+        ? List.of()
+        : disk.list(first, MAX_ORPHANS).stream().filter(isOwn).map(StoredShard::key).toList();
   }
 
   private static Set<GroupId> ids(List<PlacementGroup> groups) {

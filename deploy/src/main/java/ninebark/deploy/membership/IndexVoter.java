@@ -21,6 +21,7 @@ import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
+import ninebark.storagenode.shard.RocksMemory;
 import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,17 +52,25 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
   /**
    * Returns the way in which a member's replica belongs to the index.
    *
-   * <p>A replica without files cannot help to elect a leader, so it first waits for one. Meanwhile
-   * the machine serves its disks, which {@code ninebark recover index} needs.
+   * <p>A replica that has no files, or that may be older than its mirrors, must not help to elect a
+   * leader. So it starts only when the others have a leader, which has all committed entries, or
+   * when an operator has recovered the index. Only then are its mirrors given up. Meanwhile the
+   * machine serves its disks, which {@code ninebark recover index} needs.
    */
   public static ReplicaMembership awaitMembership(
-      Member member, DataFolder folder, NinebarkConfig config) throws IOException {
+      Member member, DataFolder folder, NinebarkConfig config, RocksMemory memory)
+      throws IOException {
     if (DiskFolders.hasReturned(folder, config) && member.machines().voterCount() > 2) {
       // It lacks entries that this machine has acknowledged since, so it must not vote.
       LOG.warn("{}: is outdated, and is resynced from the other machines", folder.index());
       Folders.delete(folder.index());
     }
-    if (!IndexFolder.hasLog(folder.index())) {
+    boolean isCurrent = catchUpWithMirrors(member, folder, config, memory);
+    if (!isCurrent) {
+      // A revert may have brought back the mark of an earlier recovery.
+      FirstMember.unmark(folder.index());
+    }
+    if (!isCurrent || !IndexFolder.hasLog(folder.index())) {
       awaitLeader(member, folder.index());
     }
     var replicas = member.identity().replicas();
@@ -69,6 +78,44 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
     return FirstMember.isMarked(folder.index())
         ? replicas.singleMember(name)
         : new ReplicaMembership.JoiningMember(replicas.group(), name, replicas.transport());
+  }
+
+  /**
+   * Returns false if the mirrors may have entries that the replica lacks. The only replica of a
+   * cluster takes these entries as a single server does. Any further replica may have newer
+   * entries.
+   */
+  private static boolean catchUpWithMirrors(
+      Member member, DataFolder folder, NinebarkConfig config, RocksMemory memory)
+      throws IOException {
+    if (!member.self().has(ProcessRole.STORAGE)) {
+      return true;
+    }
+    var change = new ReplicaChange(folder, member.self());
+    var versions = member.file().get().versions(config);
+    var newer = change.newerMirrors(change.ownDisks(versions), memory);
+    if (versions.stream().anyMatch(one -> one.machines().members(ProcessRole.INDEX).size() > 1)) {
+      newer.ifPresent(
+          _ ->
+              LOG.warn(
+                  "{}: is missing, damaged or older than its mirrors. If the other machines have no majority without it, stop all and run 'ninebark recover index --from-replica' on a machine whose replica is intact, or else on this machine; see deploy/docs/operations/RECOVERY.md",
+                  folder.index()));
+      return newer.isEmpty();
+    }
+    try {
+      if (newer.isPresent()) {
+        newer.get().restore("it is missing, damaged or outdated");
+      }
+    } catch (IOException unreadable) {
+      LOG.error(
+          "{}. After mounting disks, restart the server. In a cluster, the command needs --from-replica to use a mirror or an outdated replica",
+          Failures.describe(unreadable));
+      return false;
+    }
+    if (change.isStandalone()) {
+      change.run(change.founder(), memory);
+    }
+    return true;
   }
 
   private static void awaitLeader(Member member, Path index) throws IOException {
@@ -85,7 +132,7 @@ public final class IndexVoter implements Worker.Owner, AutoCloseable {
       } catch (IOException offline) {
         if (attempt % ATTEMPTS_PER_WARNING == 1) {
           LOG.warn(
-              "this machine has no index, and waits until most of the others run: {}",
+              "this machine has no current index, and waits until most of the others run: {}",
               Failures.describe(offline));
         }
       }

@@ -3,9 +3,11 @@ package ninebark.deploy.membership;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,8 @@ import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.trust.JoinToken;
 import ninebark.storagenode.trust.MemberKeys;
@@ -102,7 +106,7 @@ public final class Joining implements MemberPort.Handler {
     var self =
         conversion.isPresent()
             ? conversion.get().applicant(keys)
-            : options.applicant(keys, rootKey.isProtected());
+            : options.applicant(keys, rootKey.isProtected()).withDrives(drives(folder, config));
     var granted = new Joining(folder, config, options, rootKey, keys, self).join();
     var joined = conversion.isPresent() ? conversion.get().complete(granted) : granted;
     joined.write(folder.root());
@@ -141,6 +145,12 @@ public final class Joining implements MemberPort.Handler {
     return joined;
   }
 
+  private static List<Drive> drives(DataFolder folder, NinebarkConfig config) {
+    return config.disks().isEmpty()
+        ? Collections.nCopies(config.cluster().diskCount(), Drives.of(folder.root()))
+        : config.disks().stream().map(Drives::of).toList();
+  }
+
   private Membership join() throws IOException {
     try (var _ = listen(self.address(), options, this)) {
       return options.token().isPresent()
@@ -163,11 +173,23 @@ public final class Joining implements MemberPort.Handler {
               : "this machine has begun to join a cluster: start it again with --join and a token. To start a store of its own instead, delete "
                   + folder.root());
     }
+    if (Files.exists(folder.formerMember())) {
+      // Its service may still have the options with which it once joined.
+      options
+          .token()
+          .ifPresent(
+              _ ->
+                  LOG.warn(
+                      "the token is ignored, because this machine has become a single server; remove --join or {}",
+                      JoinOptions.TOKEN_VARIABLE));
+      return true;
+    }
     if (options.token().isPresent()) {
       throw new IOException(
           folder.root()
               + ": found a store, expected empty folders for a machine that joins. Two stores"
-              + " cannot be merged; 'ninebark migrate' copies one into the other");
+              + " cannot be merged; 'ninebark migrate' copies one into the other. To start this store, remove --join or "
+              + JoinOptions.TOKEN_VARIABLE);
     }
     if (!options.roles().isEmpty() && !options.roles().equals(ProcessRole.ALL)) {
       throw new NotAdmittedException(
@@ -306,6 +328,7 @@ public final class Joining implements MemberPort.Handler {
             .with(reply.machines().orElseThrow());
     folder.assign(joined.keys().cluster());
     LOG.info("joined the cluster as {} in {}", joined.self().name(), joined.self().az());
+    reply.reason().lines().forEach(LOG::info);
     return joined;
   }
 

@@ -5,12 +5,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import ninebark.deploy.setup.config.ConfigException;
+import ninebark.deploy.setup.plan.ClusterPlan;
+import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.SplitLimits;
 import ninebark.metadata.partition.PartitionList;
+import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.trust.ProcessRole;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +66,30 @@ public record ListChanges(Member member, MapChanges changes, Disks disks, Earlie
     return removeMember(machine);
   }
 
+  /** Returns the reason why the last member cannot become a single server yet. */
+  public Optional<String> obstacleToLeaving() throws IOException {
+    var map = changes.map().get();
+    if (machines().members().size() > 1
+        || changes.disksOf(member.self()).size() < map.disks().size()) {
+      return Optional.of("the cluster still has other machines or their disks");
+    }
+    if (!changes.index().upgrade().isFinished()) {
+      return Optional.of("the upgrade is not finished");
+    }
+    var config = changes.config();
+    try {
+      ClusterPlan.first(
+          map.cluster(),
+          config.disks().isEmpty()
+              ? ClusterPlan.imaginaryDisks(DiskFolders.layout(config))
+              : member.file().get().disks(),
+          config);
+      return Optional.empty();
+    } catch (ConfigException impossible) {
+      return Optional.of(Failures.describe(impossible));
+    }
+  }
+
   boolean isMachine(String name) {
     return member.machines().all().stream().anyMatch(one -> one.name().equals(name));
   }
@@ -80,7 +110,32 @@ public record ListChanges(Member member, MapChanges changes, Disks disks, Earlie
           "%1$s still holds data. Run 'ninebark node drain %1$s', or if it is lost for good, 'ninebark node fail %1$s'"
               .formatted(name));
     }
+    var loss = lostProtection(map, machine.get());
+    if (loss.isPresent()) {
+      return Optional.of(
+          "%2$s. Replace it with 'ninebark node invite --replace %1$s', or see the result with 'ninebark node drain %1$s'"
+              .formatted(name, loss.get()));
+    }
     return removeMember(machine.get());
+  }
+
+  /**
+   * The removal of a failed machine can narrow the codes, to which only a drain asks for consent.
+   */
+  private Optional<String> lostProtection(ClusterMap map, Machine machine) throws IOException {
+    var planner = changes.planning().planner();
+    var changed = MemberMap.follow(map, member.machines().with(machine.removed()), List.of());
+    // If its data has found other places, the removal itself takes nothing away.
+    if (changed.isEmpty()
+        || !planner.mayReshape()
+        || changes.disksOf(machine).stream().allMatch(disk -> map.groupsUsing(disk).isEmpty())) {
+      return Optional.empty();
+    }
+    try {
+      return planner.shape(planner.plan(map, changed.get())).lostProtection(planner.shape(map));
+    } catch (ConfigException impossible) {
+      return Optional.of(Failures.describe(impossible));
+    }
   }
 
   /** The replica leaves first: its vote may be needed for that, and is refused afterwards. */
@@ -90,12 +145,16 @@ public record ListChanges(Member member, MapChanges changes, Disks disks, Earlie
       long others = group.responsive().stream().filter(id -> !id.equals(machine.name())).count();
       if (row.number() != 0 && others <= group.all().size() / 2) {
         return Optional.of(
-            "partition %d of the index has no majority without %s"
+            "partition %1$d of the index has no majority without %2$s. Start the offline machines, or if only one machine is to remain, run 'ninebark index merge %1$d'"
                 .formatted(row.number(), machine.name()));
       }
     }
     try (var replicas = member.identity().replicas().members()) {
-      if (IndexVoter.voters(replicas).contains(machine.name())) {
+      var voters = IndexVoter.voters(replicas);
+      if (voters.equals(Set.of(machine.name())) && member.self().has(ProcessRole.INDEX)) {
+        // In a single AZ, the successor of the only voter does not vote yet.
+        replicas.replace(machine.name(), member.self().replica());
+      } else if (voters.contains(machine.name())) {
         replicas.remove(machine.name());
       }
     }

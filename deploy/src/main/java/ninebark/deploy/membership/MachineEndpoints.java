@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
@@ -19,7 +22,7 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.trust.ProcessRole;
 
-/** The admin endpoints with which machines join and leave a cluster . */
+/** The admin endpoints with which machines join and leave a cluster. */
 public final class MachineEndpoints {
   static final String INVITE = "/nodes/invite";
   static final String LIST = "/nodes";
@@ -76,7 +79,10 @@ public final class MachineEndpoints {
               request.parameter(ROLES).map(ProcessRole::parseAll).orElse(Set.of()),
               request.parameter(REPLACE),
               request.parameter(OWN_ADDRESS).map(JoinOptions::parseAddress),
-              request.parameter(OWN_AZ));
+              request.parameter(OWN_AZ),
+              Stream.of(JoinReview.Loss.values())
+                  .filter(loss -> request.parameter(loss.option()).isPresent())
+                  .collect(Collectors.toSet()));
       var inviter = made.inviter();
       return Response.json(
           new InvitationView(
@@ -102,7 +108,7 @@ public final class MachineEndpoints {
 
   /** Returns the endpoints about disks, of which that for removals also removes members. */
   public static Map<String, AdminEndpoint> withRemoval(
-      Map<String, AdminEndpoint> disks, ListChanges removal) {
+      Map<String, AdminEndpoint> disks, ListChanges removal, IntSupplier missingMirrorCount) {
     var all = new HashMap<>(disks);
     all.put(
         DiskEndpoints.REMOVE,
@@ -112,6 +118,16 @@ public final class MachineEndpoints {
               var name = request.parameter(DiskEndpoints.NODE).filter(removal::isMachine);
               if (name.isEmpty()) {
                 return disks.get(DiskEndpoints.REMOVE).handler().handle(request);
+              }
+              if (missingMirrorCount.getAsInt() > 0
+                  && removal
+                      .machines()
+                      .member(name.get())
+                      .filter(one -> one.has(ProcessRole.INDEX))
+                      .isPresent()) {
+                return Response.error(
+                    409,
+                    "the index needs its other replicas until its mirrors on this machine are complete; see 'ninebark status'");
               }
               var refusal = removal.remove(name.get());
               return refusal.isPresent()

@@ -67,6 +67,13 @@ public record Machines(List<Machine> all) {
         });
   }
 
+  /**
+   * Deletes the list from the index of a single server, so that a later cluster begins without it.
+   */
+  static void delete(Index index) throws IOException {
+    Reports.update(index, rows -> rows.deleteAll(ROWS));
+  }
+
   /** Returns the machines of both lists. A machine is removed if either list says so. */
   public Machines merge(Machines other) {
     var byKey = new HashMap<String, Machine>();

@@ -101,7 +101,7 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
   /**
    * @param silentGateways see {@link Member#silentGateways}
    */
-  public MemberStatus status(Set<String> silentGateways) {
+  public MemberStatus status(Set<String> silentGateways, int missingMirrorCount) {
     var machines = changes.machines().get();
     return new MemberStatus(
         earlierCodes.kinds(),
@@ -109,10 +109,8 @@ public final class MapUpkeep implements Worker.Owner, AutoCloseable {
         machines.removed().stream().map(Machine::name).collect(Collectors.toSet()),
         azs(machines, ProcessRole.INDEX),
         azs(machines, ProcessRole.GATEWAY),
-        silentGateways.stream()
-            .filter(name -> machines.member(name).isPresent())
-            .sorted()
-            .toList());
+        silentGateways.stream().filter(name -> machines.member(name).isPresent()).sorted().toList(),
+        missingMirrorCount);
   }
 
   private static Set<String> azs(Machines machines, ProcessRole role) {

@@ -1,14 +1,17 @@
 package ninebark.deploy.membership;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.trust.ProcessRole;
 import ninebark.storagenode.wire.StorageNodes;
@@ -91,5 +94,42 @@ public final class MemberMap {
             machines.removed().stream().filter(one -> withDisks.contains(one.name())))
         .map(Machine::node)
         .toList();
+  }
+
+  /**
+   * Returns the next map of a member that becomes a single server. The disks of other machines are
+   * given up, unless their drives were moved into this machine.
+   *
+   * @param own the disks that stay even if they are offline, with the nodes and AZs that a single
+   *     server gives them
+   * @param found the same for all disks that can be read here now
+   */
+  public static ClusterMap ofLastMember(
+      ClusterMap map, List<DiskLocation> own, List<DiskLocation> found) {
+    var disks = new ArrayList<DiskLocation>();
+    var draining = new LinkedHashSet<>(map.draining());
+    var failed = new LinkedHashSet<>(map.failed());
+    for (var disk : map.disks()) {
+      var here =
+          Stream.concat(found.stream(), own.stream().map(one -> one.withDrive(disk.drive())))
+              .filter(one -> one.disk().equals(disk.disk()))
+              .findFirst();
+      if (here.isPresent()) {
+        disks.add(disk.onNode(here.get().node(), here.get().az()).withDrive(here.get().drive()));
+      } else {
+        // The names of its folder and its device may belong to other drives on this machine.
+        var was = disk.drive();
+        disks.add(
+            disk.withDrive(
+                new Drive(
+                    "", "", "", "lost-" + disk.disk(), was.deviceClass(), was.capacityBytes())));
+        draining.add(disk.disk());
+        failed.add(disk.disk());
+      }
+    }
+    return map.next(disks, map.groups(), draining, true, failed)
+        .withCodes(
+            map.codes()
+                .map(codes -> new ChosenCodes(codes.byClass(), false, true, codes.demands())));
   }
 }

@@ -17,7 +17,7 @@ import ninebark.storagenode.trust.MemberPort;
  * Applicant} from a machine that has proved a secret, or a {@link Greeting}. An empty request only
  * asks for the list of members.
  *
- * @param reason a sentence for operators, if the request was not granted
+ * @param reason a sentence for operators, if the request was not granted; or the result of a join
  * @param machines the list of members, for a machine that is on it
  * @param secrets for a machine that was admitted
  * @param waiting the machine that responds, if it is no member either
@@ -111,6 +111,10 @@ public record MemberReply(
         Optional.empty(),
         Optional.empty(),
         Optional.empty());
+  }
+
+  MemberReply withReason(String text) {
+    return new MemberReply(outcome, text, machines, secrets, waiting, disks);
   }
 
   MemberReply withDisks(Set<DiskId> inMap) {

@@ -9,9 +9,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.PrivateFile;
 import ninebark.deploy.setup.plan.DataFolder;
+import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.services.admin.AdminJson;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
@@ -53,7 +56,10 @@ public record Membership(
     CONVERTING,
     /** An empty machine that has its key, and asks to be admitted. */
     JOINING,
-    MEMBER
+    MEMBER,
+    /** The last member, whose next start turns it into a single server. */
+    @Since(3)
+    LEAVING
   }
 
   /**
@@ -71,9 +77,11 @@ public record Membership(
       int rootKeyCount,
       Optional<String> replaces,
       Optional<String> usedBy,
-      @Since(3) Set<ProcessRole> roles) {
+      @Since(3) Set<ProcessRole> roles,
+      @Since(3) Set<JoinReview.Loss> acceptedLosses) {
     public Invitation {
       roles = roles.isEmpty() ? ProcessRole.ALL : Set.copyOf(roles);
+      acceptedLosses = Set.copyOf(acceptedLosses);
     }
 
     /** Omits the secret. */
@@ -148,7 +156,30 @@ public record Membership(
               + " file, and the next start restores it from them. Otherwise replace this machine:"
               + " 'ninebark node invite --replace NAME'");
     }
-    return Optional.of(AdminJson.read(text.substring(FIRST_LINE.length(), end), Membership.class));
+    return Optional.of(parse(text));
+  }
+
+  private static Membership parse(String text) {
+    return AdminJson.read(
+        text.substring(FIRST_LINE.length(), text.lastIndexOf(CHECKSUM)), Membership.class);
+  }
+
+  /**
+   * Returns this membership with those of the same machine on its disks, which are newer after a
+   * revert of the data folder.
+   */
+  List<Membership> versions(NinebarkConfig config) throws IOException {
+    return Stream.concat(Stream.of(this), onDisks(config).stream())
+        .filter(one -> one.keys.fingerprint().equals(keys.fingerprint()))
+        .toList();
+  }
+
+  /** Returns all memberships that the shares on the listed disks restore. */
+  static List<Membership> onDisks(NinebarkConfig config) throws IOException {
+    return DiskFolders.MEMBERSHIP.findAll(DiskFolders.holders(config).usable()).stream()
+        .filter(text -> text.startsWith(FIRST_LINE))
+        .map(Membership::parse)
+        .toList();
   }
 
   public void write(Path data) throws IOException {

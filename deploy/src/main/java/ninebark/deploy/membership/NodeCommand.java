@@ -77,6 +77,18 @@ public final class NodeCommand extends CommandGroup {
         description = "On a single server: the AZ of this server (default: its name).")
     private Optional<String> ownAz = Optional.empty();
 
+    @Option(
+        names = "--accept-less-space",
+        description =
+            "Admit the machine even if the codes that survive its loss leave less usable space.")
+    private boolean acceptsLessSpace;
+
+    @Option(
+        names = "--accept-less-protection",
+        description =
+            "Admit the machine even if the store survives fewer failures of some kind afterwards.")
+    private boolean acceptsLessProtection;
+
     Map<String, String> parameters() {
       var invitation = new HashMap<String, String>();
       replaced.ifPresent(value -> invitation.put(MachineEndpoints.REPLACE, value));
@@ -84,6 +96,12 @@ public final class NodeCommand extends CommandGroup {
       minutes.ifPresent(value -> invitation.put(MachineEndpoints.MINUTES, value.toString()));
       ownAddress.ifPresent(value -> invitation.put(MachineEndpoints.OWN_ADDRESS, value));
       ownAz.ifPresent(value -> invitation.put(MachineEndpoints.OWN_AZ, value));
+      if (acceptsLessSpace) {
+        invitation.put(JoinReview.Loss.SPACE.option(), "yes");
+      }
+      if (acceptsLessProtection) {
+        invitation.put(JoinReview.Loss.PROTECTION.option(), "yes");
+      }
       return invitation;
     }
   }

@@ -22,14 +22,18 @@ import ninebark.deploy.setup.traces.TraceExport;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.ClusterTasks;
+import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
+import ninebark.metadata.Query;
 import ninebark.metadata.Upgrade;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.DrivePositions;
 import ninebark.metadata.raft.IndexLimits;
 import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.SelfRepairingIndex;
 import ninebark.metadata.time.IndexPeers;
 import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskLocation;
@@ -53,12 +57,16 @@ final class MemberBackend implements Backend {
 
   private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
 
+  /** With fewer replicas, the index has fewer copies than on a single server. */
+  private static final int ENOUGH_REPLICAS = 3;
+
   private final Store.Inputs inputs;
   private final Optional<SelfRepairingIndex> replica;
   private final Index index;
   private final Timekeeper time;
   final Member member;
   final Optional<LocalDisks> ownDisks;
+  final Optional<MemberMirrors> mirrors;
   final StorageNodes nodes;
   final LinkSurvey links;
   final ClusterIndex replicas;
@@ -68,6 +76,11 @@ final class MemberBackend implements Backend {
 
   /** The disks in the cluster map, for which even a removed machine counts as a storage node. */
   private List<DiskLocation> disksInMap = List.of();
+
+  private volatile Optional<CurrentClusterMap> clusterMap = Optional.empty();
+
+  /** False while release 0.2.0 may return, which would let the mirrors become outdated. */
+  private boolean mayMirror;
 
   MemberBackend(
       Store.Inputs inputs,
@@ -84,6 +97,10 @@ final class MemberBackend implements Backend {
     links = new LinkSurvey(member.file(), nodes);
     place.admission().setLinks(links::own);
     member.file().onList(_ -> Thread.startVirtualThread(this::connectNodes));
+    mirrors =
+        ownDisks
+            .filter(_ -> member.self().has(ProcessRole.INDEX))
+            .map(local -> mirrors(folder, local, memory));
     replica =
         member.self().has(ProcessRole.INDEX)
             ? Optional.of(openReplica(folder, memory, panic))
@@ -107,6 +124,44 @@ final class MemberBackend implements Backend {
     }
     FirstMember.unmark(folder.index());
     resources.add(member.listReader(index)).start();
+    mirrors.map(resources::add).ifPresent(MemberMirrors::start);
+  }
+
+  private MemberMirrors mirrors(DataFolder folder, LocalDisks local, RocksMemory memory) {
+    return new MemberMirrors(
+        folder.index(),
+        () -> SecretFiles.soundAmong(local, member.file().get().disks()),
+        this::needsMirrors,
+        memory,
+        IndexLimits.DEFAULT.deviceTimeout().dividedBy(2).plus(inputs.config().disk().spinUpTime()));
+  }
+
+  /** A drain to fewer than three AZs brings the mirrors back before a replica leaves. */
+  private boolean needsMirrors() throws IOException {
+    var own = replica.orElseThrow();
+    var voters = own.voters();
+    boolean shrinks =
+        clusterMap
+            .map(CurrentClusterMap::get)
+            .filter(map -> !map.draining().isEmpty())
+            .filter(
+                map ->
+                    map.remainingDisks().stream().map(DiskLocation::az).distinct().count()
+                        < ENOUGH_REPLICAS)
+            .isPresent();
+    if (!voters.contains(inputs.name())
+        || (voters.size() >= ENOUGH_REPLICAS && !shrinks)
+        || own.bounds().next().isPresent()) {
+      return false;
+    }
+    mayMirror =
+        mayMirror || index.query(new Query.ReadFeatureLevel()) >= ChosenCodes.RESHAPING_LEVEL;
+    return mayMirror;
+  }
+
+  /** Returns the number of mirrors that the replica needs, and does not have yet. */
+  int missingMirrorCount() {
+    return mirrors.map(MemberMirrors::missingCount).orElse(0);
   }
 
   /** Opens and serves the disks of a member, if it has the role storage. */
@@ -127,16 +182,18 @@ final class MemberBackend implements Backend {
 
   private SelfRepairingIndex openReplica(
       DataFolder folder, RocksMemory memory, Consumer<Throwable> panic) throws IOException {
+
     var opened =
         SelfRepairingIndex.open(
             folder.index(),
-            IndexVoter.awaitMembership(member, folder, inputs.config()),
+            IndexVoter.awaitMembership(member, folder, inputs.config(), memory),
             IndexLimits.DEFAULT,
             memory,
             inputs.clock(),
             inputs.meters(),
             panic,
-            ownDisks.map(DrivePositions::on).orElseGet(DrivePositions::none));
+            ownDisks.map(DrivePositions::on).orElseGet(DrivePositions::none),
+            mirrors);
     member
         .file()
         .onList(IndexVoter.onMove(peer -> Thread.startVirtualThread(() -> opened.reconnect(peer))));
@@ -202,6 +259,7 @@ final class MemberBackend implements Backend {
   public Shards openShards(Tiers tiers) throws IOException, ConfigException {
     var map = MapChanges.open(member, index, nodes, inputs.config()).map();
     follow(map.get());
+    clusterMap = Optional.of(map);
     var classes = new MemberClasses(map, inputs.config());
     var disks = inputs.resources().add(nodes.disks(map));
 

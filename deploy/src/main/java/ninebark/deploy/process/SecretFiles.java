@@ -1,6 +1,7 @@
 package ninebark.deploy.process;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -271,6 +272,12 @@ final class SecretFiles {
 
   private Optional<SharedSecret.Verified> repairMembership(
       SharedSecret.Holders holders, boolean renews) throws IOException {
+    if (membership.isEmpty()
+        && Files.exists(data.formerMember())
+        && Files.notExists(data.root().resolve(DataFolder.MEMBERSHIP))) {
+      return Optional.of(
+          DiskFolders.MEMBERSHIP.store(DiskFolders.ENDED_MEMBERSHIP, holders, renews));
+    }
     return membership.isPresent()
         ? Optional.of(membership.get().repair(holders, renews))
         : Optional.empty();

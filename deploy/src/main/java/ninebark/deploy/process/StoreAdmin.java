@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.audit.DenialEndpoints;
@@ -50,6 +51,7 @@ import ninebark.deploy.admin.tier.TierEndpoints;
 import ninebark.deploy.admin.upgrade.UpgradeEndpoints;
 import ninebark.deploy.membership.EarlierCodes;
 import ninebark.deploy.membership.IndexVoter;
+import ninebark.deploy.membership.JoinReview;
 import ninebark.deploy.membership.ListChanges;
 import ninebark.deploy.membership.MachineEndpoints;
 import ninebark.deploy.membership.Machines;
@@ -136,6 +138,7 @@ final class StoreAdmin {
     failedCommands = resources.add(new FailedCommandMonitor(data.index, clock));
     buckets = new AllBuckets(data.index, this::owners);
     members = data.member().map(this::listChanges);
+    data.admission.setReview(new JoinReview(planning(), data.map));
     upkeep = members.map(list -> resources.add(upkeep(list)));
     earlierCodes = data.server().map(_ -> resources.add(workers.earlierCodes()));
     voter = data.cluster().flatMap(MemberBackend::voter);
@@ -201,15 +204,26 @@ final class StoreAdmin {
   }
 
   private MapUpkeep upkeep(ListChanges list) {
+    var hasRun = new AtomicBoolean();
     return new MapUpkeep(
         list.changes(),
-        () -> list.changes().updateOwnDisks(list.member().file()),
+        () -> {
+          list.changes().updateOwnDisks(list.member().file());
+          // The first round may run during the start, which cannot be restarted.
+          if (hasRun.getAndSet(true)) {
+            data.admission.leaveIfAlone(list::obstacleToLeaving);
+          }
+        },
         list.earlierCodes(),
         workers.isBackgroundLeader);
   }
 
   private Optional<MemberStatus> memberStatus() {
-    return upkeep.map(present -> present.status(data.member().orElseThrow().silentGateways()));
+    return upkeep.map(
+        present ->
+            present.status(
+                data.member().orElseThrow().silentGateways(),
+                data.cluster().orElseThrow().missingMirrorCount()));
   }
 
   private Machines machines() {
@@ -235,7 +249,13 @@ final class StoreAdmin {
                 clock,
                 data.folder.root())
             .endpoints();
-    endpoints.putAll(members.map(list -> MachineEndpoints.withRemoval(disks, list)).orElse(disks));
+    endpoints.putAll(
+        members
+            .map(
+                list ->
+                    MachineEndpoints.withRemoval(
+                        disks, list, data.cluster().orElseThrow()::missingMirrorCount))
+            .orElse(disks));
     endpoints.putAll(MachineEndpoints.list(() -> machines().members()));
     Supplier<ClassOrder> order = workers.transitions::classOrder;
     var next = new NextAction(data.index, workers.rules, order, config.lifecycle().day(), clock);

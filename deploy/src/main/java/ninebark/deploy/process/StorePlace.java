@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import ninebark.deploy.membership.Admission;
 import ninebark.deploy.membership.Joining;
+import ninebark.deploy.membership.LastMember;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
@@ -42,6 +43,7 @@ sealed interface StorePlace {
       Consumer<Throwable> panic)
       throws IOException, ConfigException {
     var opened = resources.add(DiskFolders.open(config));
+    LastMember.convert(opened, config);
     var membership = Joining.run(opened, config, growing.options(), environment);
     var folder =
         membership.isPresent()

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -188,8 +189,17 @@ final class StoreWorkers {
     var evacuation =
         new GroupEvacuation(
             core.index(), stripes, core.map(), transitions, StorageClasses.STANDARD);
+    var uploadTime =
+        Collections.max(
+            List.of(config.garbageCollection().grace(), config.rebalance().internal().emptyTime()));
     return new EarlierCodes(
-        core.index(), core.map(), core.disks(), core.classes(), evacuation, isBackgroundLeader);
+        core.index(),
+        core.map(),
+        core.disks(),
+        core.classes(),
+        evacuation,
+        () -> clock.instant().minus(uploadTime),
+        isBackgroundLeader);
   }
 
   private StripeStore clientStripes(Optional<NearlyFullDisks> nearlyFull) throws IOException {

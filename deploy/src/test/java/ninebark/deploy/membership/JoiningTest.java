@@ -153,7 +153,7 @@ class JoiningTest {
 
   private JoinToken invite() throws IOException {
     return admission
-        .invite(HOUR, Set.of(), Optional.empty(), Optional.empty(), Optional.empty())
+        .invite(HOUR, Set.of(), Optional.empty(), Optional.empty(), Optional.empty(), Set.of())
         .token();
   }
 
@@ -364,7 +364,12 @@ class JoiningTest {
 
     var named =
         admission.invite(
-            HOUR, Set.of(), Optional.of(before.name()), Optional.empty(), Optional.empty());
+            HOUR,
+            Set.of(),
+            Optional.of(before.name()),
+            Optional.empty(),
+            Optional.empty(),
+            Set.of());
     assertThat(join("third", withToken(named.token(), own)).machines().removed())
         .containsExactly(before.removed());
   }
@@ -472,7 +477,12 @@ class JoiningTest {
   private JoinToken inviteStorage() throws IOException {
     return admission
         .invite(
-            HOUR, Set.of(ProcessRole.STORAGE), Optional.empty(), Optional.empty(), Optional.empty())
+            HOUR,
+            Set.of(ProcessRole.STORAGE),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Set.of())
         .token();
   }
 

@@ -36,6 +36,10 @@ record Advice(Rack rack, Changes changes, Contents contents) {
         finding,
         "'ninebark disk (replace|remove) ([^ ']+)'",
         words -> {
+          if (words.group(1).equals("remove") && deadDrives(words.group(2), status).isEmpty()) {
+            // This drive was lost with its machine.
+            rack.attempt("/disks/remove", "disk=" + words.group(2));
+          }
           for (var dead : deadDrives(words.group(2), status)) {
             if (words.group(1).equals("replace")) {
               changes.replace(dead);

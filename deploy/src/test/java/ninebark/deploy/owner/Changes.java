@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import ninebark.deploy.CommandOutput;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.plan.DiskFolders;
@@ -214,6 +215,16 @@ final class Changes {
     var disk = computer.systemDisk.orElseThrow();
     rack.destroy(disk);
     rack.mount(disk);
+    if (rack.computers.size() == 2) {
+      // The status has warned that the index of two machines needs both.
+      var other =
+          rack.computers.stream()
+              .filter(one -> !one.name.equals(computer.name))
+              .findFirst()
+              .orElseThrow();
+      CommandOutput.recover(
+          "index", "--from-replica", "--yes", "--config=" + rack.configFile(other));
+    }
     rack.start();
   }
 
@@ -274,6 +285,21 @@ final class Changes {
                     .findValue("indexCopies")
                     .asInt()
                 <= rack.computers.size());
+  }
+
+  /** Loses all other machines. The survivor gets the drives of all but one of them. */
+  void continueAlone(Computer survivor) throws Exception {
+    rack.stop(rack.computers);
+    var lost = rack.computers.stream().filter(one -> !one.equals(survivor)).toList();
+    for (var computer : lost) {
+      if (!computer.equals(lost.getFirst())) {
+        survivor.drives.addAll(computer.drives);
+        computer.drives.clear();
+      }
+      rack.destroy(computer);
+    }
+    CommandOutput.recover("store", "--alone", "--yes", "--config=" + rack.configFile(survivor));
+    rack.start();
   }
 
   void changeAddresses(List<Computer> moving) throws Exception {

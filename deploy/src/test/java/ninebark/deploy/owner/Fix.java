@@ -22,7 +22,7 @@ enum Fix {
 
   /** The codes waited for the disks of a replaced machine to leave, and those for the codes. */
   NARROWER_CODES(
-      "4:SYSTEM_DISK:4:JOIN,JOIN,LOSE_MACHINE",
+      "1013:SYSTEM_DISK:3:JOIN,JOIN,LOSE_MACHINE",
       "have not taken over all of its data",
       new Edit("membership/MemberMap", "draining.add(disk.disk())", "{}")),
 

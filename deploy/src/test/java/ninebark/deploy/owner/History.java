@@ -81,6 +81,7 @@ final class History {
               computer.drives.size() > 1 && status.drivesThatMayFail() > 0;
           case LOSE_SYSTEM_DISK ->
               hasDrives && (computer.systemDisk.isPresent() || status.drivesThatMayFail() > 0);
+          case LOSE_MAJORITY -> hasDrives && rack.computers.size() > 1;
           case LEAVE, CHANGE_ADDRESSES -> rack.computers.size() > 1;
           case LOSE_MACHINE -> status.machinesThatMayFail().contains(computer.name);
         };
@@ -106,6 +107,7 @@ final class History {
       }
       case FOLLOW_NOTES -> advice.followNotes();
       case JOIN -> changes.join(Optional.empty());
+      case LOSE_MAJORITY -> changes.continueAlone(computer);
       case LEAVE -> changes.drain(computer);
       case LOSE_MACHINE -> changes.lose(computer);
       case CHANGE_ADDRESSES ->
@@ -210,13 +212,13 @@ final class History {
   }
 
   /**
-   * An owner with fewer than three machines lives with the advice to add machines. The warning
-   * about failed requests only recalls the past, and nothing shortens it.
+   * An owner with two machines lives with the advice to add a third. The warning about failed
+   * requests only recalls the past, and nothing shortens it.
    */
   private boolean isAccepted(Finding warning) {
     return warning.what().contains("failed in the last two minutes")
-        || (rack.computers.size() < 3
-            && warning.remedy().matches("add (a )?machines? in .* AZs?: .*"));
+        || (rack.computers.size() == 2
+            && warning.remedy().startsWith("add a machine in a third AZ"));
   }
 
   interface Expectation {

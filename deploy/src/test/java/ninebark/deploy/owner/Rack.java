@@ -105,7 +105,7 @@ final class Rack {
   }
 
   void recoverIndex() throws IOException {
-    CommandOutput.recoverIndex(configFile(computers.getFirst()));
+    CommandOutput.recover("index", "--config=" + configFile(computers.getFirst()));
   }
 
   Volume oldestDrive(Computer computer) {

@@ -45,6 +45,7 @@ record Script(long seed, Layout layout, int driveCount, List<Step> steps) {
     JOIN,
     LEAVE,
     LOSE_MACHINE,
+    LOSE_MAJORITY,
     CHANGE_ADDRESSES
   }
 

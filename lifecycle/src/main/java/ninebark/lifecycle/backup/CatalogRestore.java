@@ -111,6 +111,7 @@ final class CatalogRestore {
       }
     } else {
       transcript.note("bucket %s: has nothing newer".formatted(here.name()));
+      versions.repairIn(here);
     }
     if (decision.suppliesSettings(here.documents().contains(BucketRestore.RESTORING))) {
       boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();

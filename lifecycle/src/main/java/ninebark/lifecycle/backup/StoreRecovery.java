@@ -48,6 +48,14 @@ final class StoreRecovery implements AutoCloseable {
   }
 
   void run() throws IOException, InterruptedException {
+    restoreAll();
+    var lost = LostVersions.of(target);
+    if (lost.isPresent()) {
+      lost.get().report(transcript);
+    }
+  }
+
+  private void restoreAll() throws IOException, InterruptedException {
     var hold = new RestoreHold(target.index());
     var plan = new BackupState(target.index(), target.cipher()).plan();
     // A recovered index still knows the address and the access key of its backup.

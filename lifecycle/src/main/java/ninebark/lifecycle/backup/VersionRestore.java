@@ -52,6 +52,9 @@ final class VersionRestore {
   private final VersionOrder places;
   private final boolean overwrites;
 
+  /** True if the data of existing versions is read, and replaced if it is unreadable. */
+  private final boolean repairs;
+
   /** The tier that this archive is, if its stripes stay there. */
   private final Optional<String> tier;
 
@@ -101,6 +104,7 @@ final class VersionRestore {
     this.catalog = catalog;
     this.places = places;
     this.overwrites = overwrites;
+    repairs = overwrites || LostVersions.of(target).isPresent();
     this.transcript = transcript;
   }
 
@@ -120,7 +124,7 @@ final class VersionRestore {
                 .formatted(
                     Amounts.count(supersededCount, "other was replaced", "others were replaced"))
             : "")
-        + (presentCount > 0 && !overwrites
+        + (presentCount > 0 && !repairs
             ? " The data that was here already was not checked; 'ninebark backup restore --overwrite' replaces it if it is unreadable."
             : "");
   }
@@ -178,6 +182,67 @@ final class VersionRestore {
               .formatted(Amounts.count(coveredCount, "key has", "keys have"), bucket.name()));
     }
     return restoredCount - before;
+  }
+
+  /** Replaces lost data in a bucket that is newer than the archive, and so must get no versions. */
+  void repairIn(Bucket bucket) throws IOException {
+    if (!repairs) {
+      return;
+    }
+    for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
+      if (entry.get().item() instanceof Item.Version saved) {
+        var info = saved.info();
+        if (sameAs(info, find(bucket, info.key(), new VersionSelector.Exactly(info.version())))
+            .isPresent()) {
+          savedKey = entry.get().key();
+          totalCount++;
+          try {
+            repairData(bucket, saved);
+          } catch (DamagedObjectException
+              | WrongKeyException
+              | VersionImport.RefusedException failure) {
+            report(bucket, info.key(), info.version(), Failures.describe(failure));
+          }
+        }
+      }
+    }
+  }
+
+  private void repairData(Bucket bucket, Item.Version saved) throws IOException {
+    var info = saved.info();
+    var version =
+        new VersionImport(
+            target,
+            bucket,
+            info,
+            storageClass(info),
+            identity(bucket, VersionState.of(info), Optional.empty()),
+            remoteData(savedKey, info));
+    if (beginRepair(version, saved).finish()) {
+      restoredCount++;
+    } else {
+      presentCount++;
+    }
+  }
+
+  private DataRepair beginRepair(VersionImport version, Item.Version saved) throws IOException {
+    var repair = new DataRepair(version, this::read);
+    if (repairs) {
+      repair.findUnreadable();
+    }
+    repair.offer(saved.members());
+    for (int part = 0; part < saved.info().partCount(); part++) {
+      repair.offer(catalog.nextPart(saved.info()).members());
+    }
+    return repair;
+  }
+
+  private static Optional<ObjectInfo> sameAs(ObjectInfo saved, Optional<VersionState> here) {
+    return here.flatMap(VersionState::object)
+        .filter(
+            found ->
+                found.lastModified().equals(saved.lastModified())
+                    && found.etag().equals(saved.etag()));
   }
 
   /** Skips what an interrupted restore has finished, and returns the number of those versions. */
@@ -279,12 +344,7 @@ final class VersionRestore {
     var info = saved.info();
     var order = existing.order();
     existing.twins().note(info);
-    var same =
-        here.flatMap(VersionState::object)
-            .filter(
-                found ->
-                    found.lastModified().equals(info.lastModified())
-                        && found.etag().equals(info.etag()));
+    var same = sameAs(info, here);
     var twin = same.isPresent() ? Optional.<ObjectInfo>empty() : existing.twins().find(saved);
     var version =
         new VersionImport(
@@ -312,15 +372,7 @@ final class VersionRestore {
   private void refresh(
       VersionImport version, Item.Version saved, ObjectInfo here, SourceOrder order)
       throws IOException, InterruptedException {
-    var info = saved.info();
-    var repair = new DataRepair(version, this::read);
-    if (overwrites) {
-      repair.findUnreadable();
-    }
-    repair.offer(saved.members());
-    for (int part = 0; part < info.partCount(); part++) {
-      repair.offer(catalog.nextPart(info).members());
-    }
+    var repair = beginRepair(version, saved);
     // A newer tier has only its own class, so it has not corrected what a failed attempt left.
     boolean mayBeOutdated =
         Leftovers.isMarked(version.bucket()) && (!archive.isTier() || order.lacksCompleteSource());

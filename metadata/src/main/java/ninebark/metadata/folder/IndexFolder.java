@@ -87,6 +87,14 @@ public final class IndexFolder implements AutoCloseable {
     return Files.exists(folder.resolve("identity"));
   }
 
+  /** Returns true if the folder contains a replica that belongs to no group of several machines. */
+  public static boolean isStandalone(Path folder, UUID cluster) throws IOException {
+    return exists(folder)
+        && !ChecksummedText.read(folder.resolve("identity"), VERSION, IDENTITY)
+            .group(1)
+            .equals(cluster.toString());
+  }
+
   private static void lock(Path folder, FileChannel channel) throws IOException {
     try {
       if (channel.tryLock() != null) {

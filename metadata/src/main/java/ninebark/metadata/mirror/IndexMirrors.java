@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -74,7 +75,8 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   private static final String OWN_DEVICE = "";
   private static final String FOLDER = "index-mirror";
   private static final String SET_FILE = "set";
-  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final String OWN_SET_FILE = "mirrors";
+  static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration FIRST_POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration FIRST_MIRROR_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
@@ -242,7 +244,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   }
 
   private Path ownSet() {
-    return home.resolve("mirrors");
+    return home.resolve(OWN_SET_FILE);
   }
 
   /** Returns the name of the replica's set while the replica is known to be damaged. */
@@ -394,29 +396,77 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
   public static Optional<Restored> rehearse(Path home, List<DiskLocation> disks, RocksMemory memory)
       throws IOException {
     var mirrors = new IndexMirrors(home, disks, memory);
-    if (!mirrors.isCurrent()) {
-      for (var disk : mirrors.complete(newest(mirrors.sets().values()))) {
-        try {
-          return Optional.of(new Restored(disk, mirrors.build(mirrorFolder(disk))));
-        } catch (IOException damaged) {
-          LOG.error("the index mirror on disk {} is damaged", disk.disk(), damaged);
-        } finally {
-          Folders.delete(mirrors.work());
-        }
-      }
+    try {
+      return mirrors.isCurrent() ? Optional.empty() : mirrors.copyRows(mirrors.work());
+    } finally {
+      Folders.delete(mirrors.work());
     }
-    return Optional.empty();
+  }
+
+  /** Gives the mirrors of a closed replica to a new replica that continues from the same rows. */
+  public static void passOn(Path home, Path successor) throws IOException {
+    if (Files.exists(home.resolve(OWN_SET_FILE))) {
+      Folders.sync(Files.copy(home.resolve(OWN_SET_FILE), successor.resolve(OWN_SET_FILE)));
+      Folders.sync(successor);
+    }
+  }
+
+  /** Finds the mirrors of a replica in a Raft group, and changes nothing. */
+  public static IndexMirrors ofMember(Path home, List<DiskLocation> disks, RocksMemory memory) {
+    return new IndexMirrors(home, disks, memory);
   }
 
   /**
-   * Deletes the mirrors of a replica that has joined a Raft group. They no longer follow it, so no
-   * start may ever restore them.
+   * Returns true if the mirrors may have committed entries that a member's replica lacks. A newer
+   * set than that of the replica shows that, even if none of its mirrors can be read.
+   *
+   * @param lastOwn index of the last entry in the replica's log; empty if it is missing or damaged
    */
-  public static void delete(Path home, List<DiskLocation> disks) throws IOException {
-    for (var disk : disks) {
-      Folders.delete(mirrorFolder(disk));
+  public boolean mayBeAheadOf(OptionalLong lastOwn) {
+    // A recovery supersedes the mirrors by a set without any, which this call takes over.
+    boolean knowsOlderSet = !isCurrent() && hasReadableSet();
+    return hasMirrors()
+        && (knowsOlderSet
+            || lastOwn.isEmpty()
+            || disks.get().stream()
+                .filter(disk -> set.disks().contains(disk.disk()))
+                .anyMatch(disk -> endsAfter(disk, lastOwn.getAsLong())));
+  }
+
+  /** A member from release 0.2.0 has no set, but a disk may have kept that of the single server. */
+  private boolean hasReadableSet() {
+    try {
+      var _ = MirrorSet.read(ownSet());
+      return true;
+    } catch (IOException _) {
+      return false;
     }
-    Files.deleteIfExists(setCopy(home));
+  }
+
+  /** Returns the folders of the current mirrors that can be read. */
+  public List<Path> readableFolders() {
+    return complete(set).stream().map(IndexMirrors::mirrorFolder).toList();
+  }
+
+  private static boolean endsAfter(DiskLocation disk, long index) {
+    try {
+      return Mirror.end(mirrorFolder(disk), index).index() > index;
+    } catch (IOException damaged) {
+      LOG.warn("the index mirror on disk {} cannot be read", disk.disk(), damaged);
+      return false;
+    }
+  }
+
+  /** Copies the rows of the newest readable mirror into a new folder, and changes nothing else. */
+  public Optional<Restored> copyRows(Path into) throws IOException {
+    for (var disk : complete(newest(sets().values()))) {
+      try {
+        return Optional.of(new Restored(disk, copyRows(mirrorFolder(disk), into)));
+      } catch (IOException damaged) {
+        LOG.error("the index mirror on disk {} is damaged", disk.disk(), damaged);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Marks a replica that was recovered by other means as newer than all mirrors. */
@@ -519,6 +569,14 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     Folders.delete(work);
     Files.createDirectories(work);
     var rows = work.resolve("rows");
+    var newest = copyRows(mirror, rows);
+    RestoredIndex.create(
+        work.resolve("index"), IndexFolder.STANDALONE_ID, UUID.randomUUID(), rows, memory);
+    return newest;
+  }
+
+  private Instant copyRows(Path mirror, Path rows) throws IOException {
+    Folders.delete(rows);
     Mirror.restoreBase(mirror, rows);
     Instant newest;
     try (var store = RocksRowStore.open(rows, memory)) {
@@ -529,8 +587,6 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
               new QueryEvaluator(store.live()).evaluate(new Query.ReadClock()).millis());
     }
     RocksRowStore.inspect(rows, memory);
-    RestoredIndex.create(
-        work.resolve("index"), IndexFolder.STANDALONE_ID, UUID.randomUUID(), rows, memory);
     return newest;
   }
 
@@ -576,7 +632,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     loop =
         Optional.of(
             new BackgroundLoop(
-                "index mirrors", Cost.PER_CHANGE, POLL_INTERVAL, () -> maintain(rows)));
+                "index mirrors", Cost.PER_CHANGE, POLL_INTERVAL, () -> maintain(rows, true)));
     homeCheck =
         Optional.of(
             Thread.ofPlatform()
@@ -584,6 +640,31 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
                 .name("index-device-check")
                 .unstarted(() -> checkHome(timeout, panic)));
     return unknown.stream().findFirst();
+  }
+
+  /** Does the same for {@link MemberMirrors}, whose group decides which entries are valid. */
+  synchronized void beginInGroup(
+      Supplier<List<DiskLocation>> source, long applied, long lastOwn, Duration timeout)
+      throws IOException {
+    disks = source;
+    mirrorTimeout = timeout;
+    last = applied;
+    boolean isOwn = isCurrent();
+    for (var disk : disks.get()) {
+      try {
+        if (isOwn
+            && set.disks().contains(disk.disk())
+            && isComplete(disk, lastOwn, new ArrayList<>())) {
+          mirrors.add(mirror(disk, false));
+        }
+      } catch (DamagedIndexException ahead) {
+        LOG.warn("the index mirror on disk {} is created again", disk.disk(), ahead);
+      }
+    }
+    if (!set.equals(MirrorSet.NONE)) {
+      publishSet();
+    }
+    Folders.delete(checkpoints());
   }
 
   /**
@@ -882,13 +963,28 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
     }
   }
 
-  private Duration maintain(MirroredRows rows) throws IOException {
+  /** Returns true if there are no mirrors, and no files of former mirrors to delete. */
+  boolean isIdle() {
+    return mirrors.isEmpty()
+        && joining.isEmpty()
+        && dropped.isEmpty()
+        && (!hasUnusedFiles || set.equals(MirrorSet.NONE));
+  }
+
+  /**
+   * @param isWanted false to give up all mirrors
+   */
+  Duration maintain(MirroredRows rows, boolean isWanted) throws IOException {
     storeSetEverywhere();
     var devices = devices();
     var own = Optional.ofNullable(devices.remove(OWN_DEVICE));
     int otherCount = devices.size();
     if (own.isPresent() && needsOwnMirror(otherCount > 0)) {
       devices.put(OWN_DEVICE, own.get());
+    }
+    if (!isWanted) {
+      devices.values().forEach(disk -> relieved.add(disk.disk()));
+      devices.clear();
     }
     var usable = devices.values().stream().map(DiskLocation::disk).toList();
     for (var mirror : mirrors) {

@@ -47,7 +47,8 @@ final class MirrorLog implements AutoCloseable {
   private static final int CRC_BYTES = 4;
   private static final String PREFIX = "log-";
 
-  private static final int AHEAD_BYTES = 4 << 20;
+  private static final int MIN_AHEAD_BYTES = 64 << 10;
+  private static final int MAX_AHEAD_BYTES = 4 << 20;
 
   private final FileChannel file;
 
@@ -133,7 +134,9 @@ final class MirrorLog implements AutoCloseable {
       bytes.putInt(crc(bytes.duplicate().flip().position(start)));
     }
     if (syncInterval.isZero() && file.position() + size > allocated) {
-      allocated = file.position() + size + AHEAD_BYTES;
+      // A crash leaves the zeros behind, so a server that crashes again and again must write few.
+      allocated =
+          file.position() + size + Math.clamp(file.position(), MIN_AHEAD_BYTES, MAX_AHEAD_BYTES);
       writeZeros(file.position(), allocated);
     }
     write(file, bytes.flip());

@@ -13,10 +13,8 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.snapshot.SnapshotNames;
-import ninebark.metadata.state.IndexStateMachine;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 import org.slf4j.Logger;
@@ -91,6 +89,14 @@ public record KeptReplicas(Path home) {
     }
   }
 
+  /** Moves all kept replicas into the folder that will replace {@link #home}. */
+  public void moveTo(Path successor) throws IOException {
+    if (Files.exists(folder())) {
+      Files.move(folder(), new KeptReplicas(successor).folder());
+      Folders.sync(successor);
+    }
+  }
+
   /** Returns the folders of the kept replicas. */
   public List<Path> list() throws IOException {
     if (Files.notExists(folder())) {
@@ -134,14 +140,7 @@ public record KeptReplicas(Path home) {
     }
     var store = RocksRowStore.open(kept.resolve("rows"), memory);
     try {
-      LogInspector.read(
-          kept,
-          store.applied().index(),
-          entry ->
-              store.write(
-                  IndexStateMachine.changesOf(
-                      entry.getStateMachineLogEntry().getLogData().toByteArray(), store.live()),
-                  new AppliedPosition(entry.getTerm(), entry.getIndex())));
+      SurvivingReplica.applyLog(kept, store);
       return Optional.of(store);
     } catch (IOException | RuntimeException e) {
       store.close();

@@ -35,6 +35,7 @@ import ninebark.metadata.message.QueryFormat;
 import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.raft.ReplicaRole.DataPartition;
 import ninebark.metadata.raft.ReplicaRole.Member;
 import ninebark.metadata.raft.ReplicaRole.Peers;
@@ -241,6 +242,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
             new Opened(rows, hardState, last, kept), membership, partitions, options, root);
       } catch (IOException | RuntimeException e) {
         configured.indexMirrors().ifPresent(IndexMirrors::end);
+        options.mirrors().ifPresent(MemberMirrors::end);
         rows.close();
         throw e;
       }
@@ -285,6 +287,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
               guard,
               options.features(),
               options.panic());
+      stateMachine.beginMirrors(options.mirrors(), files.last);
       var replica =
           root.isPresent()
               ? root.get().replica.startBeside(folder, membership, stateMachine)
@@ -867,6 +870,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       replica.close();
     } finally {
       mirrors().ifPresent(IndexMirrors::end);
+      options.mirrors().ifPresent(MemberMirrors::end);
       guard.ifPresent(RevertGuard::close);
       metrics.close();
       try {

@@ -16,6 +16,7 @@ import ninebark.metadata.Upgrade;
 import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.ratis.HardState;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.ratis.IncomingSnapshots;
@@ -64,6 +65,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Features features;
   private final Consumer<Throwable> panic;
   private final AtomicLong bytesSinceSnapshot = new AtomicLong();
+  private volatile Optional<MemberMirrors> memberMirrors = Optional.empty();
   private volatile AppliedPosition snapshot = AppliedPosition.NONE;
 
   /** Refuses queries until the replica has started. */
@@ -216,7 +218,18 @@ final class RatisStateMachine extends BaseStateMachine {
     return CompletableFuture.completedFuture(null);
   }
 
+  /** Passes all further entries to the mirrors of a member, whose log ends at this index. */
+  void beginMirrors(Optional<MemberMirrors> ofMember, long lastIndex) throws IOException {
+    memberMirrors = ofMember;
+    if (ofMember.isPresent()) {
+      ofMember.get().begin(rows, lastIndex);
+    }
+  }
+
   private void requireMirrored(long index, byte[] entry) throws IOException {
+    if (memberMirrors.isPresent()) {
+      memberMirrors.get().require(index, ByteBuffer.wrap(entry));
+    }
     if (mirrors.isPresent()) {
       mirrors.get().require(index, ByteBuffer.wrap(entry));
     }
@@ -395,7 +408,9 @@ final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void reinitialize() throws IOException {
     try {
+      memberMirrors.ifPresent(MemberMirrors::end);
       rows.replace();
+      beginMirrors(memberMirrors, rows.applied().index());
       Upgrade.requireKnown("index", rows.read(new Query.ReadFeatureLevel()), features.level());
       publishSnapshot();
       loadHistory();

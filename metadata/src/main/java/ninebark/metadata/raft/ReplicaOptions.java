@@ -4,7 +4,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.function.Consumer;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.storagenode.shard.RocksMemory;
 
 /**
@@ -23,7 +25,8 @@ record ReplicaOptions(
     Consumer<Throwable> panic,
     Features features,
     Partitions.Observer observer,
-    DrivePositions drives) {
+    DrivePositions drives,
+    Optional<MemberMirrors> mirrors) {
   ReplicaOptions(
       IndexLimits limits,
       RocksMemory memory,
@@ -31,7 +34,21 @@ record ReplicaOptions(
       MeterRegistry registry,
       Consumer<Throwable> panic,
       DrivePositions drives) {
-    this(limits, memory, clock, registry, panic, Features.OF_THIS_BUILD, _ -> {}, drives);
+    this(
+        limits,
+        memory,
+        clock,
+        registry,
+        panic,
+        Features.OF_THIS_BUILD,
+        _ -> {},
+        drives,
+        Optional.empty());
+  }
+
+  ReplicaOptions with(Optional<MemberMirrors> ofRoot) {
+    return new ReplicaOptions(
+        limits, memory, clock, registry, panic, features, observer, drives, ofRoot);
   }
 
   /** Returns the options of the data partition's replica in this folder. It exports no metrics. */
@@ -44,6 +61,7 @@ record ReplicaOptions(
         failure -> panic.accept(PartitionReplica.recordDamage(folder, failure)),
         features,
         observer,
-        drives);
+        drives,
+        Optional.empty());
   }
 }

@@ -21,6 +21,7 @@ import ninebark.metadata.Reply;
 import ninebark.metadata.Upgrade;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
+import ninebark.metadata.mirror.MemberMirrors;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
@@ -135,6 +136,22 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
       Consumer<Throwable> panic,
       DrivePositions drives)
       throws IOException {
+    return open(
+        path, replicaMembership, config, memory, clock, registry, panic, drives, Optional.empty());
+  }
+
+  /** Opens the replica of a member whose disks can also hold mirrors. */
+  public static SelfRepairingIndex open(
+      Path path,
+      ReplicaMembership replicaMembership,
+      IndexLimits config,
+      RocksMemory memory,
+      InstantSource clock,
+      MeterRegistry registry,
+      Consumer<Throwable> panic,
+      DrivePositions drives,
+      Optional<MemberMirrors> mirrors)
+      throws IOException {
     Consumer<Throwable> recordingPanic =
         failure -> {
           recordDamage(path, replicaMembership, failure);
@@ -144,7 +161,8 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
         new Opening(
             path,
             replicaMembership,
-            new ReplicaOptions(config, memory, clock, registry, recordingPanic, drives));
+            new ReplicaOptions(config, memory, clock, registry, recordingPanic, drives)
+                .with(mirrors));
     var index = new SelfRepairingIndex(opening, panic);
     if (!(replicaMembership instanceof ReplicaMembership.Standalone)) {
       index.repairLoop.start();
@@ -500,6 +518,11 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
    */
   public Map<String, String> impairedServers() {
     return replica.health().impaired();
+  }
+
+  /** Returns the ids of the voters that this replica knows. Does not block. */
+  public List<String> voters() {
+    return peers().stream().map(peer -> peer.getId().toString()).toList();
   }
 
   /** Returns the servers of the index. Does not block: event loops call it. */

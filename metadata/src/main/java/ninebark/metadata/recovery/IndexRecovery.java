@@ -19,6 +19,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.metadata.Command;
+import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.IndexLimits;
@@ -164,6 +165,14 @@ public record IndexRecovery(
     Folders.sync(index.toAbsolutePath().getParent());
     Folders.delete(work);
     return built.result;
+  }
+
+  /** Ends the renames between partitions that were merged offline. They keep their sources. */
+  public static void endOpenRenames(Index index) throws IOException {
+    for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
+      var _ =
+          index.submit(new Command.EndTransfer(open.bucket(), open.source(), open.upload(), false));
+    }
   }
 
   /** The new index in its temporary folder. */
@@ -330,12 +339,7 @@ public record IndexRecovery(
             }
             scratch.commit();
           });
-      // Renames that were not finished keep their sources, which later writes may have replaced.
-      for (var open : index.query(new Query.ListTransfers(Long.MAX_VALUE))) {
-        var _ =
-            index.submit(
-                new Command.EndTransfer(open.bucket(), open.source(), open.upload(), false));
-      }
+      endOpenRenames(index);
       Supplier<String> state =
           () -> "writes replayed since the snapshot: " + replay.totals().restored().objects();
       var queue = scratch.read(QUEUE);

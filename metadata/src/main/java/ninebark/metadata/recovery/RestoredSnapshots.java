@@ -16,14 +16,13 @@ import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
+import ninebark.metadata.raft.RecoveredReplica;
 import ninebark.metadata.recovery.ContentAssembler.CompleteContent;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.snapshot.Snapshot;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.metadata.snapshot.SnapshotReader;
-import ninebark.metadata.state.PartitionMerge;
 import ninebark.metadata.state.PartitionState;
-import ninebark.metadata.state.RenamedObjects;
 import ninebark.storagenode.Stripes;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
@@ -222,24 +221,15 @@ final class RestoredSnapshots {
               List.copyOf(unusable.values()));
       if (!folders.isEmpty()) {
         // Gateways date renames, and leaders date snapshots.
-        merge(merged, folders, restored.oldest().minus(ReplayRule.CLOCK_MARGIN).toEpochMilli());
+        RecoveredReplica.merge(
+            merged,
+            folders,
+            restored.oldest().minus(ReplayRule.CLOCK_MARGIN).toEpochMilli(),
+            memory);
         progress.report("merged " + (folders.size() + 1) + " partitions of the index into one");
       }
       merged.flush();
       return restored;
-    }
-  }
-
-  /** Adds partitions to the root partition, and undoes the renames between them since a time. */
-  private void merge(RocksRowStore merged, List<Path> others, long sinceMillis) throws IOException {
-    PartitionMerge.Writer writer = changes -> merged.write(changes, merged.applied());
-    RenamedObjects.restore(merged.live(), writer, merged.live(), sinceMillis);
-    for (var folder : others) {
-      try (var next = RocksRowStore.open(folder, memory)) {
-        PartitionMerge.merge(merged.live(), writer, next.live());
-        RenamedObjects.restore(merged.live(), writer, next.live(), sinceMillis);
-      }
-      Folders.delete(folder);
     }
   }
 

@@ -86,7 +86,8 @@ public final class TestGroup implements AutoCloseable {
                 panics::add,
                 features,
                 splits,
-                DrivePositions.none()));
+                DrivePositions.none(),
+                Optional.empty()));
     running.put(id, index);
     return index;
   }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
@@ -45,7 +46,8 @@ class UpgradeTest {
             },
             release,
             _ -> {},
-            DrivePositions.none()));
+            DrivePositions.none(),
+            Optional.empty()));
   }
 
   private static Reply enableVersioning(RaftIndex index) throws IOException {

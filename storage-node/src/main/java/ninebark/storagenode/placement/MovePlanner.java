@@ -121,7 +121,7 @@ final class MovePlanner {
     var weakestFirst = new ArrayList<>(weak.keySet());
     weakestFirst.sort(Comparator.comparingInt(id -> weak.get(id).azs()));
     for (var id : weakestFirst) {
-      if (mayMove(id)) {
+      if (mayMove(id) && !staysForReencoding(groups.get(id).scheme())) {
         betterSpread(groups.get(id), weak.get(id)).ifPresent(this::begin);
       }
     }
@@ -162,6 +162,9 @@ final class MovePlanner {
     for (var scheme : groups.values().stream().map(PlacementGroup::scheme).distinct().toList()) {
       if (left == 0) {
         break;
+      }
+      if (staysForReencoding(scheme)) {
+        continue;
       }
       var disks = loads(scheme);
       // Shards cannot be copied from a failed disk.
@@ -212,6 +215,18 @@ final class MovePlanner {
 
   private DiskLocation source(Target target) {
     return map.location(target.group.disks().get(target.shard)).orElseThrow();
+  }
+
+  /**
+   * Returns true for an earlier code that cannot survive one of two AZs. On both AZs, its data
+   * would be lost with either, so a join that is abandoned halfway would destroy it.
+   */
+  private boolean staysForReencoding(Scheme scheme) {
+    return scheme.k() > scheme.m()
+        && map.domains().azs().size() == 2
+        && map.codes()
+            .filter(codes -> !codes.byClass().isEmpty() && !codes.contains(scheme))
+            .isPresent();
   }
 
   private boolean mayMove(GroupId id) {

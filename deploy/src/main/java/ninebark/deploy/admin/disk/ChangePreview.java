@@ -17,7 +17,7 @@ import ninebark.storagenode.units.Amounts;
  * @param reencodedBytes the data that gets other codes
  * @param lostProtection the failures that some class no longer survives afterwards
  */
-record ChangePreview(
+public record ChangePreview(
     Optional<Side> before,
     Optional<Side> after,
     long reencodedBytes,
@@ -27,7 +27,7 @@ record ChangePreview(
    * @param codes a sentence on the codes and on what may fail
    * @param nines against failing drives, when they are full
    */
-  record Side(long usableBytes, String codes, String nines) {
+  public record Side(long usableBytes, String codes, String nines) {
     static Optional<Side> of(StoreShape shape, NinebarkConfig config) {
       return shape
           .asNewStore()
@@ -45,7 +45,7 @@ record ChangePreview(
     }
   }
 
-  static ChangePreview of(
+  public static ChangePreview of(
       StorePlanner planner, ClusterMap now, ClusterMap next, GroupBytes stored) {
     var before = planner.shape(now);
     var after = planner.shape(next);
@@ -56,7 +56,23 @@ record ChangePreview(
         after.lostProtection(before));
   }
 
-  String text() {
+  /**
+   * Says how much less the store holds afterwards. Sizes are rounded, so a hundredth does not
+   * count.
+   */
+  public Optional<String> lostSpace() {
+    return before.flatMap(
+        was ->
+            after
+                .filter(now -> now.usableBytes < was.usableBytes - was.usableBytes / 100)
+                .map(
+                    now ->
+                        "the usable space would fall from %s to %s"
+                            .formatted(
+                                Amounts.bytes(was.usableBytes), Amounts.bytes(now.usableBytes))));
+  }
+
+  public String text() {
     return before.map(side -> side.text("Before:")).orElse("")
         + after.map(side -> side.text("After:")).orElse("")
         + lostProtection.map("WARNING: %s.%n"::formatted).orElse("")

@@ -1,11 +1,17 @@
 package ninebark.deploy.admin.disk;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import ninebark.deploy.admin.client.AdminOptions;
 import ninebark.deploy.admin.scrub.ScrubCommand;
+import ninebark.gateway.services.admin.AdminJson;
+import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.shard.LocalDisks;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,6 +66,45 @@ public final class DiskCommand implements Callable<Integer> {
       @Mixin AdminOptions server)
       throws IOException, InterruptedException {
     return command(server, DiskEndpoints.ADD, Map.of(DiskEndpoints.WHERE, where));
+  }
+
+  @Command(
+      name = "preview",
+      description =
+          "Show the space, the protection and the data to move if further drives were added. Nothing is changed.")
+  int preview(
+      @Parameters(
+              paramLabel = "FOLDER",
+              arity = "1..*",
+              description =
+                  "The mount points of the new drives, on the machine on which this command runs.")
+          List<Path> folders,
+      @Option(
+              names = "--node",
+              paramLabel = "NODE",
+              defaultValue = "",
+              description = "In a cluster: the name of this machine.")
+          String node,
+      @Mixin AdminOptions server)
+      throws IOException, InterruptedException {
+    for (var folder : folders) {
+      if (!Files.isDirectory(folder) || LocalDisks.identity(folder).isPresent()) {
+        throw new IOException(
+            folder + ": expected the folder of a mounted drive that is not a disk yet");
+      }
+    }
+    var drives =
+        AdminJson.write(new Addition.Request(folders.stream().map(Drives::of).toList()))
+            .replaceAll("\n *", "");
+    return server.print(
+        to ->
+            to.query(
+                DiskEndpoints.FORECAST,
+                Map.of(DiskEndpoints.DRIVES, drives, DiskEndpoints.NODE, node)),
+        Addition.class,
+        result ->
+            result.text()
+                + "To add them, list their folders in 'disks', and restart the server.\n");
   }
 
   @Command(

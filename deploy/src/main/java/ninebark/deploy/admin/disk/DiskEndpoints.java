@@ -15,12 +15,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.services.admin.AdminAction;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminEndpoint.Request;
 import ninebark.gateway.services.admin.AdminEndpoint.Response;
+import ninebark.gateway.services.admin.AdminJson;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
@@ -34,11 +36,12 @@ import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.placement.Verification;
+import tools.jackson.core.JacksonException;
 
 /**
  * The admin endpoints about disks: {@code GET /disks} lists them, {@code GET /disks/forecast}
- * estimates a drain, and the others are commands, which return the same as {@code GET /disks}. The
- * parameter {@code disk=} or {@code node=} selects the disks. Threads: safe.
+ * estimates a drain or an addition, and the others are commands, which return the same as {@code
+ * GET /disks}. The parameter {@code disk=} or {@code node=} selects the disks. Threads: safe.
  *
  * @param hasLocalDisks true if all disks are in this process
  * @param untilFailed returns the time until an offline disk counts as failed
@@ -72,6 +75,7 @@ public record DiskEndpoints(
   static final String DISK = "disk";
   public static final String NODE = "node";
   static final String WHERE = "where";
+  static final String DRIVES = "drives";
 
   static final String FORCE = "force";
   static final String LESS_PROTECTION = "accept-less-protection";
@@ -84,7 +88,12 @@ public record DiskEndpoints(
     all.put(LIST, AdminEndpoint.get(AdminAction.GET_STATUS, _ -> list()));
     all.put(
         FORECAST,
-        AdminEndpoint.get(AdminAction.GET_STATUS, request -> select(request, this::forecast)));
+        AdminEndpoint.walk(
+            AdminAction.GET_STATUS,
+            request ->
+                request.parameter(DRIVES).isPresent()
+                    ? forecastAddition(request)
+                    : select(request, this::forecast)));
     all.put(ADD, AdminEndpoint.post(AdminAction.MANAGE_DISKS, this::add));
     all.put(
         DRAIN,
@@ -303,6 +312,37 @@ public record DiskEndpoints(
       afterRemoval.run();
     }
     return response;
+  }
+
+  private Response forecastAddition(Request request) throws IOException {
+    var now = map.refresh();
+    var neighbour =
+        now.disks().stream()
+            .filter(
+                disk -> hasLocalDisks || request.parameter(NODE).equals(Optional.of(disk.node())))
+            .findFirst();
+    if (neighbour.isEmpty()) {
+      return Response.error(
+          400, "name the machine of these drives with --node; 'ninebark node list' shows all");
+    }
+    try {
+      var drives =
+          AdminJson.read(request.parameter(DRIVES).orElseThrow(), Addition.Request.class).drives();
+      var added =
+          Addition.disks(drives, neighbour.get().node(), neighbour.get().az(), planning.config());
+      var inside = data.toRealPath();
+      boolean isOneFolder =
+          hasLocalDisks
+              && now.disks().stream()
+                  .allMatch(disk -> Path.of(disk.drive().folder()).startsWith(inside));
+      return switch (isOneFolder ? Relocation.retire(now, added) : Relocation.add(now, added)) {
+        case Relocation.Result.Refused(var reason) -> Response.error(409, reason);
+        case Relocation.Result.Planned(var changed) ->
+            Response.json(Addition.of(planning, now, changed));
+      };
+    } catch (ConfigException | JacksonException invalid) {
+      return Response.error(409, Failures.describe(invalid));
+    }
   }
 
   private Response forecast(List<DiskId> ids) throws IOException {

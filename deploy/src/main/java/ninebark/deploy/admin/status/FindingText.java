@@ -154,6 +154,10 @@ enum FindingText {
       Level.WARNING,
       "disk {/mnt/d1 (/dev/sdb1)} has failed; other disks have taken over its data",
       "remove it: 'ninebark disk remove {/mnt/d1}'"),
+  DISK_GIVEN_UP(
+      Level.WARNING,
+      "disk {/mnt/d1 (/dev/sdb1)} was given up, and its data is being re-encoded for the other disks",
+      "wait; this needs free space, and cannot end while the store is on hold or still has lost objects"),
   DISK_FAILED(
       Level.WARNING,
       "disk {/mnt/d1 (/dev/sdb1)} has failed, and no other disk can take over its data{}",
@@ -208,6 +212,10 @@ enum FindingText {
       Level.WARNING,
       "the replicas of the index are in only {2 AZs}: the store stops while one of them is down, and recent small objects are lost if it is destroyed",
       "add replicas until they are in three AZs: 'ninebark node invite --roles index'"),
+  FEW_REPLICAS_WITHOUT_MIRRORS(
+      Level.WARNING,
+      "the index has fewer than three replicas and lacks mirrors, because {it has several partitions}: a single drive can destroy a replica",
+      "{merge them with 'ninebark index merge PARTITION'}, or add replicas until they are in three AZs"),
   GATEWAY_OFFLINE(
       Level.WARNING,
       "gateway {gw-2} is offline",
@@ -228,13 +236,12 @@ enum FindingText {
           + " finding asks for more"),
   ONE_AZ(
       Level.WARNING,
-      "all machines are in one AZ: the store stops if any of them fails; also, the index has only"
-          + " one copy, so losing its drive would lose recent small objects",
+      "all machines are in one AZ: the store stops if any of them fails, and recent small objects are lost if the machine with the index is destroyed",
       "add machines in two other AZs: 'ninebark node invite'"),
   TWO_AZS(
       Level.WARNING,
       "the machines are in two AZs: the store stops while either of them is down, because the index"
-          + " needs a majority; if either is destroyed, recent small objects are lost",
+          + " needs a majority; if either is destroyed, the index must be recovered",
       "add a machine in a third AZ: 'ninebark node invite'"),
   EARLIER_CODES(
       Level.WARNING,

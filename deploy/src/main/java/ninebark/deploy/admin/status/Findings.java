@@ -21,6 +21,7 @@ import ninebark.metadata.PartitionUse;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.quota.QuotaUse;
 import ninebark.metadata.time.Timekeeper;
+import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
@@ -235,9 +236,13 @@ final class Findings {
       report(
           FindingText.INDEX_DAMAGED,
           damage,
-          snapshot.replicas() instanceof Replicas.Single
-              ? "restart the server: it restores the index from its mirror"
-              : "wait: this replica is repaired from the others");
+          switch (snapshot.replicas()) {
+            case Replicas.Single _ -> "restart the server: it restores the index from its mirror";
+            case Replicas.Reported few when few.all().size() < 3 ->
+                "stop all machines, and run 'ninebark recover index --from-replica'; see deploy/docs/operations/RECOVERY.md";
+            case Replicas.Reported _, Replicas.Unavailable _ ->
+                "wait: this replica is repaired from the others";
+          });
     }
   }
 
@@ -304,6 +309,18 @@ final class Findings {
         .containsAll(offline);
   }
 
+  /** Returns true if a drained disk is only in groups that re-encoding will empty. */
+  private boolean isLeftBehind(DiskId disk) {
+    var used =
+        snapshot.classes().stream()
+            .flatMap(one -> one.kinds().stream())
+            .map(StripeKind::scheme)
+            .toList();
+    return snapshot.map().draining().contains(disk)
+        && snapshot.map().groupsUsing(disk).stream()
+            .noneMatch(group -> used.contains(group.scheme()));
+  }
+
   private void failed(DiskLocation place) {
     long groups =
         snapshot.map().groupsUsing(place.disk()).stream()
@@ -311,6 +328,8 @@ final class Findings {
             .count();
     if (groups == 0) {
       report(FindingText.DISK_TAKEN_OVER, name(place), selector(place));
+    } else if (isLeftBehind(place.disk())) {
+      report(FindingText.DISK_GIVEN_UP, name(place));
     } else if (snapshot.hasLocalDisks()) {
       report(FindingText.DISK_FAILED, name(place), mayFailNow(), selector(place));
     } else {

@@ -2,6 +2,7 @@ package ninebark.deploy.admin.status;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +19,7 @@ import ninebark.storagenode.units.Amounts;
  * @param indexAzs the AZs of the members with the role index
  * @param gatewayAzs the AZs of the members with a gateway
  * @param offlineGateways the members that have no other role, and do not respond
+ * @param missingMirrorCount the mirrors that the replica of this machine needs and lacks
  */
 public record MemberStatus(
     List<StripeKind> earlierKinds,
@@ -25,7 +27,8 @@ public record MemberStatus(
     Set<String> removed,
     Set<String> indexAzs,
     Set<String> gatewayAzs,
-    List<String> offlineGateways) {
+    List<String> offlineGateways,
+    int missingMirrorCount) {
   /** With fewer AZs, the index loses its majority when one of them fails. */
   private static final int NEEDED_AZS = 3;
 
@@ -51,6 +54,12 @@ public record MemberStatus(
       StatusSnapshot snapshot, List<StatusEvaluation.Az> azs, boolean isLossReported) {
     var found = new ArrayList<Finding>();
     offlineGateways.forEach(name -> found.add(FindingText.GATEWAY_OFFLINE.with(name, name)));
+    if (missingMirrorCount > 0) {
+      found.add(
+          FindingText.INDEX_MIRRORS_MISSING.with(
+              Amounts.count(
+                  missingMirrorCount, "mirror of the index is", "mirrors of the index are")));
+    }
     long azCount =
         snapshot.map().disks().stream()
             .filter(disk -> !removed.contains(disk.node()))
@@ -73,6 +82,9 @@ public record MemberStatus(
       var needed = azs.stream().filter(az -> !az.hasNoEffect()).map(StatusEvaluation.Az::az);
       found.add(FindingText.MACHINES_NEEDED.with(String.join(" or ", needed.toList())));
     }
+    if (indexAzs.size() < NEEDED_AZS) {
+      obstacleToMirrors(snapshot).ifPresent(found::add);
+    }
     if (!earlierKinds.isEmpty()) {
       // The effect of losing an AZ is calculated for the earlier codes too.
       var text =
@@ -85,5 +97,24 @@ public record MemberStatus(
               earlierKinds.stream().map(StripeKind::toString).collect(Collectors.joining(", "))));
     }
     return found;
+  }
+
+  private static Optional<Finding> obstacleToMirrors(StatusSnapshot snapshot) {
+    var text = FindingText.FEW_REPLICAS_WITHOUT_MIRRORS;
+    if (!(snapshot.replicas() instanceof Replicas.Reported voters)
+        || voters.all().size() >= NEEDED_AZS) {
+      return Optional.empty();
+    }
+    if (snapshot.trouble().partitions().size() > 1) {
+      return Optional.of(
+          text.with(
+              "it has several partitions", "merge them with 'ninebark index merge PARTITION'"));
+    }
+
+    return voters.all().stream()
+        .map(Replicas.Replica::name)
+        .filter(name -> snapshot.map().disks().stream().noneMatch(disk -> disk.node().equals(name)))
+        .findFirst()
+        .map(name -> text.with(name + " has no disks", "replace it by a machine with all roles"));
   }
 }

@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import ninebark.erasure.gf.GaloisField;
 import ninebark.storagenode.failure.Failures;
@@ -249,16 +250,29 @@ public record SharedSecret(String name) {
   /** Returns the newest set that has enough shares. */
   private static Optional<Map.Entry<Long, Map<Path, Share>>> newest(
       TreeMap<Long, Map<Path, Share>> sets) {
+    return restorable(sets).findFirst();
+  }
+
+  private static Stream<Map.Entry<Long, Map<Path, Share>>> restorable(
+      TreeMap<Long, Map<Path, Share>> sets) {
     return sets.descendingMap().entrySet().stream()
         .filter(
             set ->
-                set.getValue().size() >= threshold(set.getValue().values().iterator().next().count))
-        .findFirst();
+                set.getValue().size()
+                    >= threshold(set.getValue().values().iterator().next().count));
   }
 
   /** Returns the text if enough disks have shares of it. */
   public Optional<String> find(Collection<Path> disks) {
     return newest(sets(disks)).map(set -> join(set.getValue().values()));
+  }
+
+  /**
+   * Returns the texts of all sets with enough shares, for disks that may come from several
+   * machines.
+   */
+  public List<String> findAll(Collection<Path> disks) {
+    return restorable(sets(disks)).map(set -> join(set.getValue().values())).toList();
   }
 
   /** Returns true if at least one disk has a share. */

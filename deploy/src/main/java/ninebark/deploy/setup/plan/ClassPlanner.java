@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.erasure.Scheme;
+import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ChosenCodes.Schemes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
@@ -40,6 +41,9 @@ import ninebark.storagenode.units.Amounts;
  */
 final class ClassPlanner {
   private static final int SAMPLE_GROUPS = 16;
+
+  /** So many machines with one drive each survive two failures, and hold more than four did. */
+  private static final int AZS_FOR_WHOLE_DRIVES = 5;
 
   /** The stripes of uploads, and of data older than a day. */
   record Kinds(StripeKind upload, StripeKind longTerm) {
@@ -116,9 +120,9 @@ final class ClassPlanner {
   }
 
   /**
-   * Chooses codes that give each shard a physical drive of its own. Machines with a single drive
-   * get the usual codes for their folders instead, which repair damage and take less space than
-   * copies.
+   * Chooses codes that give each shard a physical drive of its own. Up to four machines with a
+   * single drive get the usual codes for their folders instead, which repair damage and take less
+   * space than copies.
    */
   private Schemes choose(String name, Optional<String> deviceClass, boolean needsSpare) {
     var tree = disksOf(deviceClass);
@@ -129,9 +133,10 @@ final class ClassPlanner {
       return byFolders.usual();
     }
     if (!tree.hasSharedDrives()) {
-      return followsSizes(deviceClass)
+      var usual = forGoal(name, byFolders);
+      return followsSizes(deviceClass) || wouldLose(name, deviceClass, usual)
           ? forSizes(name, deviceClass, byFolders, fits)
-          : forGoal(name, byFolders);
+          : usual;
     }
     var isApart =
         fits.and(
@@ -140,6 +145,11 @@ final class ClassPlanner {
                         instanceof Placement.Result.Placed(_, var sample)
                     && sample.drives() == scheme.m());
     var byDrives = new SchemeChoice(wholeDrives(tree), config, isCluster, needsSpare, isApart);
+    if (tree.dividesSingleDrives()
+        && tree.azs().size() >= AZS_FOR_WHOLE_DRIVES
+        && mayLeaveFolders(name, deviceClass, isApart)) {
+      return forSizes(name, deviceClass, byDrives, isApart.and(scheme -> scheme.m() > 1));
+    }
     var wanted =
         tree.dividesSingleDrives() || !isApart.test(byDrives.usual().upload())
             ? byFolders.usual()
@@ -163,12 +173,56 @@ final class ClassPlanner {
                     : wanted);
   }
 
+  /** Other codes need room, so a store gives up those for folders only when its disks change. */
+  private boolean mayLeaveFolders(
+      String name, Optional<String> deviceClass, Predicate<Scheme> isApart) {
+    return before.isPresent()
+        && capacity(deviceClass).isKnown()
+        && present(name).stream()
+            .allMatch(
+                kinds ->
+                    isApart.test(kinds.longTerm.scheme())
+                        || !before.get().ids(deviceClass).equals(ids(deviceClass)));
+  }
+
+  /** Returns the codes in use, unless the owner has asked for a new choice by other settings. */
+  private Optional<Kinds> present(String name) {
+    return before
+        .filter(earlier -> earlier.demands().isEmpty() || earlier.demands().equals(demands()))
+        .map(earlier -> earlier.kinds(name))
+        .filter(kinds -> !map.groups(kinds.longTerm).isEmpty());
+  }
+
+  private String demands() {
+    return map.codes().map(ChosenCodes::demands).orElse("");
+  }
+
+  /** Returns true if no disk has left, and yet these codes give less than the codes in use gave. */
+  private boolean wouldLose(String name, Optional<String> deviceClass, Schemes next) {
+    var present = present(name).filter(kinds -> !kinds.schemes().equals(next));
+    if (present.isEmpty() || !capacity(deviceClass).isKnown() || !hasOneDeviceClass(deviceClass)) {
+      return false;
+    }
+    var earlier = before.orElseThrow();
+    var was = present.get().longTerm;
+    var earlierIds = earlier.ids(was.deviceClass());
+    return ids(deviceClass).containsAll(earlierIds)
+        && !(earlier.demands().isEmpty() && earlierIds.equals(ids(deviceClass)))
+        && (!UnequalDrives.hasParityOf(next, present.get().schemes())
+            || !yieldOf(new StripeKind(next.longTerm(), deviceClass, Optional.empty()))
+                .isAtLeast(earlier.yieldOf(was)));
+  }
+
   /** On mixed device classes, narrow groups would make the store look as if it used only one. */
   private boolean followsSizes(Optional<String> deviceClass) {
     return before.isPresent()
         && capacity(deviceClass).isUnequal()
-        && disksOf(deviceClass).folders().stream().map(DiskLocation::deviceClass).distinct().count()
-            == 1;
+        && hasOneDeviceClass(deviceClass);
+  }
+
+  private boolean hasOneDeviceClass(Optional<String> deviceClass) {
+    return disksOf(deviceClass).folders().stream().map(DiskLocation::deviceClass).distinct().count()
+        == 1;
   }
 
   private Schemes forSizes(
@@ -188,8 +242,7 @@ final class ClassPlanner {
       return usual;
     }
     var earlier = before.orElseThrow();
-    var present =
-        Optional.of(earlier.kinds(name)).filter(kinds -> !map.groups(kinds.longTerm).isEmpty());
+    var present = present(name);
     int parity =
         Math.max(usual.longTerm().m(), present.map(kinds -> kinds.longTerm.scheme().m()).orElse(0));
     var drives =
@@ -215,7 +268,9 @@ final class ClassPlanner {
 
   private UnequalDrives.Yield yieldOf(StripeKind kind) {
     return new UnequalDrives.Yield(
-        usableBytes(kind), tolerance(kind).map(survived -> survived.azs().survived()).orElse(0));
+        usableBytes(kind),
+        tolerance(kind).map(survived -> survived.azs().survived()).orElse(0),
+        tolerance(kind).map(FaultTolerance::drives).orElse(0));
   }
 
   Capacity capacity(Optional<String> deviceClass) {

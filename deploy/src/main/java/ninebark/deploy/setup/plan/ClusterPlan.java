@@ -108,7 +108,10 @@ public final class ClusterPlan {
             });
     return map.withGroups(map.groups())
         .withDisks(map.disks().stream().map(disk -> disk.onNode(node, az)).toList())
-        .withCodes(Optional.of(new ChosenCodes(chosen, false)));
+        .withCodes(
+            Optional.of(
+                new ChosenCodes(
+                    chosen, false, false, map.codes().map(ChosenCodes::demands).orElse(""))));
   }
 
   /**

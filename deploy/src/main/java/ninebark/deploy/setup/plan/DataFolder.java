@@ -47,6 +47,8 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
   /** Name of the file that makes the server a member of a cluster . */
   public static final String MEMBERSHIP = "membership";
 
+  static final String FORMER_MEMBER = "former-member";
+
   private static final String CREDENTIALS = "credentials";
   private static final Pattern FORMAT_TEXT =
       Pattern.compile(FORMAT + "\ncluster ([0-9a-f-]{36})\n?");
@@ -250,6 +252,11 @@ public record DataFolder(Path root, FileChannel lock, UUID cluster) implements A
    */
   public Path pendingHold() {
     return root.resolve("hold-pending");
+  }
+
+  /** Returns the file that exists on a single server that was the last member of a cluster. */
+  public Path formerMember() {
+    return root.resolve(FORMER_MEMBER);
   }
 
   public Path disks() {

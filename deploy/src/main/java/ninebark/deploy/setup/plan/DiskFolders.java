@@ -57,6 +57,11 @@ public final class DiskFolders {
   public static final SharedSecret CREDENTIALS = new SharedSecret("credentials");
   public static final SharedSecret MEMBERSHIP = new SharedSecret(DataFolder.MEMBERSHIP);
 
+  /**
+   * The text that a former member shares instead, so that no older share revives its membership.
+   */
+  public static final String ENDED_MEMBERSHIP = "ninebark membership ended\n";
+
   private DiskFolders() {}
 
   /**
@@ -130,7 +135,12 @@ public final class DiskFolders {
       if (!config.disks().isEmpty()) {
         link(data, config, layout(config), identities);
       }
-      for (var secret : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
+      boolean hasEnded = hasMembershipEnded(data.root(), identities.keySet());
+      if (hasEnded && Files.notExists(data.formerMember())) {
+        Folders.write(data.formerMember(), "");
+      }
+      for (var secret :
+          hasEnded ? List.of(ROOT_KEY, CREDENTIALS) : List.of(ROOT_KEY, CREDENTIALS, MEMBERSHIP)) {
         restore(secret, data.root().resolve(secret.name()), identities.keySet());
       }
       FileSystemProbe.report(data, responding(config));
@@ -143,8 +153,17 @@ public final class DiskFolders {
 
   /** Returns true if the data folder or the drives show that this machine belongs to a cluster. */
   public static boolean hasMembership(NinebarkConfig config) throws IOException {
+    var disks = identities(config).keySet();
     return Files.exists(config.data().resolve(DataFolder.MEMBERSHIP))
-        || MEMBERSHIP.hasShares(identities(config).keySet());
+        || (MEMBERSHIP.hasShares(disks) && !hasMembershipEnded(config.data(), disks));
+  }
+
+  private static boolean hasMembershipEnded(Path data, Set<Path> disks) {
+    return Files.notExists(data.resolve(DataFolder.MEMBERSHIP))
+        && MEMBERSHIP
+            .find(disks)
+            .map(ENDED_MEMBERSHIP::equals)
+            .orElseGet(() -> Files.exists(data.resolve(DataFolder.FORMER_MEMBER)));
   }
 
   /** Returns the identities of the disks that can be read, by folder. */

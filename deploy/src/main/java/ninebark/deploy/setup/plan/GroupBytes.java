@@ -14,7 +14,7 @@ public record GroupBytes(Map<GroupId, Long> byGroup, boolean isKnown) {
   static final GroupBytes UNKNOWN = new GroupBytes(Map.of(), false);
   static final GroupBytes NONE = new GroupBytes(Map.of(), true);
 
-  long in(Stream<PlacementGroup> groups) {
+  public long in(Stream<PlacementGroup> groups) {
     return groups.mapToLong(group -> byGroup.getOrDefault(group.id(), 0L)).sum();
   }
 }

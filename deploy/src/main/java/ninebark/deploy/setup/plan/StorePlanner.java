@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import ninebark.deploy.setup.config.ConfigException;
@@ -101,7 +102,12 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
       // A cluster begins as one machine, so surviving an AZ is a goal and not a condition.
       boolean hasOtherDisks =
           mayReshape && !before.remainingDisks().equals(changed.remainingDisks());
-      for (var demands : hasOtherDisks ? List.of(config, withoutAzDemand()) : List.of(config)) {
+      // Disks that only join must not cost the classes that survive an AZ their tolerance.
+      boolean mayRelax =
+          hasOtherDisks
+              && (!changed.remainingDisks().containsAll(before.remainingDisks())
+                  || !shape(before).survivesAz());
+      for (var demands : mayRelax ? List.of(config, withoutAzDemand()) : List.of(config)) {
         try {
           return keepCodes(before, choose(before, changed, names, demands));
         } catch (ConfigException _) {
@@ -265,17 +271,32 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
       throws ConfigException {
     var undecided =
         kind == Kind.SERVER
-            ? Optional.of(new ChosenCodes(Map.of(), false, true)).filter(_ -> mayReshape)
+            ? Optional.of(new ChosenCodes(Map.of(), false, true, demandsDigest()))
+                .filter(_ -> mayReshape)
             : Optional.of(
                 new ChosenCodes(
                     Map.of(),
-                    config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed))));
+                    config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed)),
+                    false,
+                    mayReshape ? demandsDigest() : ""));
     return provide(
         labelled(kind == Kind.SERVER && mayReshape ? reweighted(changed) : changed)
             .withCodes(undecided),
         names,
         demands,
         Optional.of(new ClassPlanner(before, demands)).filter(_ -> mayReshape));
+  }
+
+  /** Only the settings with which an owner trades space against protection count. */
+  private String demandsDigest() {
+    var wanted = config.durability();
+    var settings =
+        List.of(
+            new TreeMap<>(wanted.goalNines()),
+            wanted.replacementTime(),
+            wanted.assumedAfrPercent(),
+            wanted.survivesAzAndDisk().map(String::valueOf).orElse(""));
+    return Integer.toHexString(settings.toString().hashCode());
   }
 
   private ClusterMap labelled(ClusterMap map) throws ConfigException {
@@ -319,7 +340,11 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
             map.codes()
                 .map(
                     codes ->
-                        new ChosenCodes(chosen, codes.keepsSpare(), codes.isOfSingleServer())));
+                        new ChosenCodes(
+                            chosen,
+                            codes.keepsSpare(),
+                            codes.isOfSingleServer(),
+                            codes.demands())));
   }
 
   /** Returns the planned map with the next epoch, or the earlier map if nothing else differs. */
@@ -338,8 +363,8 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
 
   /**
    * Returns true if RS(6,2) cannot survive the loss of an AZ, however many disks the cluster had.
-   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte.
-   * Unequal machines keep their spare shard, because a further machine may be too small to matter.
+   * Two AZs are the exception, because a spare shard would take at least 2.5 bytes for each byte. A
+   * cluster keeps its spare shard when it grows, unless its disks share drives.
    */
   private boolean needsSpare(ClusterMap map) {
     if (kind == Kind.CONVERTED_CLUSTER && !map.keepsSpare()) {
@@ -351,7 +376,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
       return azs == THREE_AZS;
     }
     var planner = new ClassPlanner(map, config);
-    return (mayReshape && map.keepsSpare() && planner.capacity(Optional.empty()).isUnequal())
+    return (mayReshape && map.keepsSpare() && map.domains().hasSeparateDrives())
         || (disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
             && !planner.survivesAz(SchemeChoice.PREFERRED_UPLOAD));
   }

@@ -134,7 +134,7 @@ public final class StoreShape {
     if (azCount() < Math.min(before.azCount(), AZS_OF_MAJORITY)) {
       return Optional.of(
           azCount() == 1
-              ? "one AZ would remain, so the store would survive no lost AZ, and a single machine keeps only one copy of the index"
+              ? "one AZ would remain, so the store would survive no lost AZ"
               : "two AZs would remain, so the store would stop while either of them is down");
     }
     for (var name : classes.keySet()) {
@@ -149,7 +149,7 @@ public final class StoreShape {
         if (was.isPresent() && isWeaker(now.get(), was.get(), before)) {
           return Optional.of(
               "%s would have less protection: now it %s, and afterwards it %s"
-                  .formatted(name, describe(was.get()), describe(now.get())));
+                  .formatted(name, before.describe(was.get()), describe(now.get())));
         }
       }
     }
@@ -167,13 +167,20 @@ public final class StoreShape {
                     .map(groups -> FaultTolerance.of(groups, map.domains())));
   }
 
+  /** Returns true if some class survives the loss of an AZ. */
+  boolean survivesAz() {
+    return classes.values().stream()
+        .flatMap(kinds -> tolerance(kinds.longTerm()).stream())
+        .anyMatch(survived -> survived.azs().survived() > 0);
+  }
+
   private int azCount() {
     return map.domains().with(map.remainingDisks()).azs().size();
   }
 
   private boolean isWeaker(FaultTolerance now, FaultTolerance was, StoreShape before) {
     return now.drives() < was.drives()
-        || (!map.domains().isSingleServer()
+        || (!before.map.domains().isSingleServer()
             && (now.azs().survived() < was.azs().survived()
                 || now.nodes().survived() < was.nodes().survived()
                 || (before.map.keepsSpare() && was.spareDrives() > 0 && now.spareDrives() <= 0)));

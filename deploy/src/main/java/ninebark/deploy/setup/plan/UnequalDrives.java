@@ -25,13 +25,24 @@ final class UnequalDrives {
   /** A code in use stays while it holds this share, because a change re-encodes all data. */
   private static final double KEPT_SHARE = 0.93;
 
+  /** Amounts of space that differ only by rounding. */
+  private static final double SAME_SHARE = 0.999;
+
   /** More parity must leave this share of the space that any code could give. */
   private static final double AFFORDABLE_SHARE = 0.25;
 
-  /** The bytes of objects that the drives hold with a code, and the AZs that may then fail. */
-  record Yield(long usableBytes, int survivedAzCount) {
+  /**
+   * The bytes of objects that the drives hold with a code, and the AZs or drives that may then
+   * fail.
+   */
+  record Yield(long usableBytes, int survivedAzCount, int survivedDriveCount) {
     /** That of a code that the drives cannot provide. */
-    static final Yield NONE = new Yield(0, 0);
+    static final Yield NONE = new Yield(0, 0, 0);
+
+    boolean isAtLeast(Yield other) {
+      return (double) usableBytes >= SAME_SHARE * (double) other.usableBytes
+          && survivedAzCount >= other.survivedAzCount;
+    }
   }
 
   private final Schemes usual;
@@ -70,7 +81,16 @@ final class UnequalDrives {
   Schemes afterAddition(Schemes present, Yield before) {
     if (bytes(present.upload()) == 0 || bytes(present.longTerm()) == 0) {
       // A second or third AZ has raised the demands.
-      return forNewStore();
+      int parity = before.survivedDriveCount;
+      Predicate<Schemes> isAsSafe =
+          one ->
+              one.longTerm().m() >= parity
+                  && one.upload().m() >= Math.min(parity, present.upload().m())
+                  && isAffordable(one.longTerm());
+      return best(isAsSafe.and(one -> bytes(one.longTerm()) >= (double) before.usableBytes))
+          .or(() -> best(isAsSafe))
+          .map(this::settled)
+          .orElseGet(this::forNewStore);
     }
     return new UnequalDrives(
             usual,
@@ -127,7 +147,7 @@ final class UnequalDrives {
     return SchemeChoice.all(1, mostParity).filter(code -> bytes(code) > 0);
   }
 
-  private static boolean hasParityOf(Schemes one, Schemes other) {
+  static boolean hasParityOf(Schemes one, Schemes other) {
     return one.longTerm().m() >= other.longTerm().m() && one.upload().m() >= other.upload().m();
   }
 

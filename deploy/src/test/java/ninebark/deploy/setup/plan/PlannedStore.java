@@ -78,6 +78,16 @@ public final class PlannedStore {
     finish(planner.plan(map, planned(Relocation.add(map, drives(machine, sizes)))));
   }
 
+  /** Adds a machine whose only drive is divided into four folders. */
+  void addFolders(int machine, String size) throws ConfigException {
+    var four = drives(machine, (size + " ").repeat(4).strip());
+    var shared =
+        four.stream()
+            .map(disk -> disk.withDrive(four.getFirst().drive()).withWeight(disk.weight() / 4))
+            .toList();
+    finish(planner.plan(map, planned(Relocation.add(map, shared))));
+  }
+
   List<DiskId> disksOf(int machine) {
     return map.disks().stream()
         .filter(disk -> disk.node().equals("m" + machine))

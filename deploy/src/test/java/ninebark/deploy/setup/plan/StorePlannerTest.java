@@ -2,6 +2,7 @@ package ninebark.deploy.setup.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import ninebark.deploy.setup.config.ConfigException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.FailedDisks;
@@ -193,5 +195,58 @@ class StorePlannerTest {
     assertThat(store.map.isWeakerThanChosen(narrow)).isFalse();
     store.finish(PlannedStore.planned(store.planner.cancelDrain(store.map, store.disksOf(0))));
     assertThat(store.map.isWeakerThanChosen(narrow)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2 2", "16 16 16 16 16 16", "4 4 4 4 / 4 4 4 4", "8 8 / 8 8"})
+  void equal_drives_and_machines_lower_neither_protection_nor_space(String layout)
+      throws ConfigException {
+    var store = new PlannedStore(layout);
+    boolean isCluster = layout.contains("/");
+    for (int step = 2; step < (isCluster ? 6 : 11); step++) {
+      var before = store.planner.shape(store.map);
+      store.add(step, layout.split(isCluster ? " / " : " ", -1)[0]);
+      var after = store.planner.shape(store.map);
+      assertThat(after.lostProtection(before)).as("%s", store).isEmpty();
+      assertThat(after.usableBytes()).as("%s", store).isGreaterThanOrEqualTo(before.usableBytes());
+    }
+  }
+
+  @Test
+  void five_machines_with_one_drive_each_survive_two() throws ConfigException {
+    var store = new PlannedStore("8 / 8");
+    store.addFolders(2, "8");
+    store.addFolders(3, "8");
+    for (int machine = 4; machine < 7; machine++) {
+      double bytes = store.promisedBytes();
+      store.addFolders(machine, "8");
+      assertThat(store.tolerance().drives()).as("%s", store).isGreaterThanOrEqualTo(2);
+      assertThat(store.promisedBytes()).as("%s", store).isGreaterThanOrEqualTo(bytes);
+    }
+  }
+
+  @Test
+  void a_longer_replacement_time_gives_unequal_drives_more_parity() throws ConfigException {
+    var store = new PlannedStore("8 8 8 8");
+    store.add(0, "6");
+    var usual = store.planner.config();
+    var slower = usual.withDurability(usual.durability().withReplacementTime(Duration.ofDays(7)));
+    assertThat(store.code().m()).isEqualTo(2);
+    store.publish(new StorePlanner(slower, StorePlanner.Kind.SERVER).plan(store.map));
+    assertThat(store.code().m()).isEqualTo(3);
+  }
+
+  @Test
+  void a_second_machine_gets_no_shards_of_a_code_that_would_be_lost_with_it()
+      throws ConfigException {
+    var store = new PlannedStore("8 8 8 8 8 8 8 8 / 8 8 8 8");
+    var second =
+        store.disksOf(1).stream().flatMap(disk -> store.map.location(disk).stream()).toList();
+    store.drain(store.disksOf(1));
+    var earlier = store.map.groups(StripeKind.of(store.code()));
+    store.publish(
+        store.planner.plan(store.map, PlannedStore.planned(Relocation.add(store.map, second))));
+    assertThat(Relocation.next(store.map, _ -> true, Integer.MAX_VALUE).orElse(store.map).groups())
+        .containsAll(earlier);
   }
 }
