@@ -28,9 +28,7 @@ final class TestJvm implements AutoCloseable {
           "--sun-misc-unsafe-memory-access=allow",
           "-XX:+EnableDynamicAgentLoading",
           "-Xms512m",
-          "-Xmx1g",
-          "-XX:MetaspaceSize=256m",
-          "-XX:+UseSerialGC");
+          "-Xmx1g");
 
   /** Most classes end before the optimizing compiler has paid for itself. */
   private static final List<String> QUICK_COMPILER = List.of("-XX:TieredStopAtLevel=1");
@@ -80,6 +78,7 @@ final class TestJvm implements AutoCloseable {
     outcomeFile = Files.createTempFile(target, "outcome", null);
     var command = new ArrayList<>(List.of(JAVA_PROGRAMS.resolve("java").toString()));
     command.addAll(FLAGS);
+    command.add("@" + root.resolve(".ci/jvm-options"));
     command.addAll(compilerFlags(kind, isGate));
     if (kind.hasSplitIndex()) {
       command.add("-Dninebark.store=split");

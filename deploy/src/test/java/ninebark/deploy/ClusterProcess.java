@@ -15,6 +15,8 @@ import java.util.regex.Pattern;
 import ninebark.deploy.admin.client.AdminClient;
 import ninebark.deploy.admin.client.LocalServer;
 import ninebark.deploy.admin.cluster.LocalCluster;
+import ninebark.storagenode.fixture.JvmOptions;
+import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ProcessRole;
 
@@ -234,7 +236,7 @@ final class ClusterProcess implements AutoCloseable {
   /** Runs one command and returns its output. */
   String run(String command, String... arguments) throws IOException, InterruptedException {
     var line = new ArrayList<>(java);
-    line.add(1, C1_ONLY);
+    line.addAll(1, Soak.choose(List.of(C1_ONLY, JvmOptions.ECONOMICAL), List.of(C1_ONLY)));
     line.addAll(List.of("lab", "cluster", command, "--dir", folder.toString()));
     line.addAll(List.of(arguments));
     var builder = new ProcessBuilder(line);

@@ -49,7 +49,7 @@ class CodecHarnessIT {
   /** Lets the folder look like a source tree, so that the README's commands work in it. */
   @BeforeEach
   void link() throws Exception {
-    for (var name : List.of("bench", "deploy")) {
+    for (var name : List.of(".ci", "bench", "deploy")) {
       Files.createSymbolicLink(folder.resolve(name), ROOT.resolve(name));
     }
     Files.createSymbolicLink(folder.resolve("ninebark"), ROOT.resolve("deploy/package/ninebark"));
@@ -62,7 +62,7 @@ class CodecHarnessIT {
     shell.environment().put("NINEBARK_JAVA", tools + "/java");
     shell.environment().put("NINEBARK_JAR", ROOT.resolve("deploy/target/ninebark.jar").toString());
     // Speeds are not asserted, so the second compiler would only cost time.
-    shell.environment().put("NINEBARK_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    shell.environment().put("NINEBARK_JAVA_OPTS", "-XX:TieredStopAtLevel=1 @.ci/jvm-options");
     return Program.run(shell, TIMEOUT);
   }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
 import ninebark.gateway.client.AdminConnection;
+import ninebark.storagenode.fixture.JvmOptions;
 import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.AuthorityTrust;
@@ -76,7 +77,7 @@ public final class StoreProcess implements AutoCloseable {
 
     /** Without C2 and G1, which would use most of the CPU time of a short-lived store. */
     static final Options PLAIN =
-        LAUNCHED.withMoreJvm("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+        LAUNCHED.withMoreJvm("-XX:TieredStopAtLevel=1", JvmOptions.ECONOMICAL);
 
     /** For tests that measure time only at night, and check the same behaviour in the gate. */
     static final Options MEASURED = Soak.choose(PLAIN, LAUNCHED);
@@ -163,8 +164,14 @@ public final class StoreProcess implements AutoCloseable {
                       "-XX:-AOTRecordTraining"));
           var s3 = trainee.client()) {
         s3.createBucket(r -> r.bucket("first"));
-        s3.putObject(r -> r.bucket("first").key("key"), RequestBody.fromString("value"));
-        s3.getObjectAsBytes(r -> r.bucket("first").key("key"));
+        // Inline bodies, stripes, packs and the admin listener each need classes of their own.
+        for (int size : List.of(5, 1 << 20, 5 << 20)) {
+          s3.putObject(r -> r.bucket("first").key("key"), RequestBody.fromBytes(new byte[size]));
+          s3.getObjectAsBytes(r -> r.bucket("first").key("key"));
+        }
+        s3.listObjectsV2(r -> r.bucket("first"));
+        s3.deleteObject(r -> r.bucket("first").key("key"));
+        List.of("/metrics", "/status", "/disks").forEach(trainee::page);
         // The JVM writes the cache as it ends, which takes minutes on a busy machine.
         trainee.process.destroy();
         trainee.awaitExit(Duration.ofMinutes(10));
@@ -252,7 +259,7 @@ public final class StoreProcess implements AutoCloseable {
   /** Returns the command line of the packaged store for a short command, without that command. */
   static List<String> commandLine() {
     var command = java();
-    command.addAll(1, List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    command.addAll(1, List.of("-XX:TieredStopAtLevel=1", JvmOptions.ECONOMICAL));
     return command;
   }
 

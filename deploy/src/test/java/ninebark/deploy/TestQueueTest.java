@@ -52,6 +52,7 @@ class TestQueueTest {
     Files.writeString(
         Files.createDirectory(project.resolve(".ci")).resolve("durations"),
         "quick module/ThirdIT 9 9\n");
+    Files.copy(Path.of("../.ci/jvm-options"), project.resolve(".ci/jvm-options"));
   }
 
   private static Path source(String name, String members) throws IOException {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.storagenode.fixture.JvmOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
@@ -68,6 +69,7 @@ final class Kafka extends Broker {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx300m",
                 "-XX:TieredStopAtLevel=1",
+                JvmOptions.ECONOMICAL,
                 "-cp",
                 LIBRARIES + "/*"));
     command.addAll(List.of(arguments));

@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import ninebark.deploy.Mounts;
 import ninebark.deploy.simulation.SimulationAgent;
 import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.fixture.JvmOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,7 +79,7 @@ class OwnerModelTest {
             option,
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
-            "-XX:+UseSerialGC",
+            JvmOptions.ECONOMICAL,
             "-Xmx2g",
             "-XX:MaxDirectMemorySize=4g",
             "-cp",

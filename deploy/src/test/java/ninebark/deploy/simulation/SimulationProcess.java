@@ -13,6 +13,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
+import ninebark.storagenode.fixture.JvmOptions;
 
 /**
  * Starts the JVM of a simulation.
@@ -64,7 +65,7 @@ public record SimulationProcess(Path folder, Class<?> agentClass, Class<?> mainC
                 "-XX:hashCode=2",
                 // The number of event loops depends on it.
                 "-XX:ActiveProcessorCount=2",
-                "-XX:+UseSerialGC",
+                JvmOptions.ECONOMICAL,
                 "-Xmx2g",
                 "-Xshare:auto",
                 "-Xlog:disable",

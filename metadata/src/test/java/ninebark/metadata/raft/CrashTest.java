@@ -12,6 +12,7 @@ import java.util.Random;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.fixture.StandaloneIndex;
+import ninebark.storagenode.fixture.JvmOptions;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,7 @@ class CrashTest {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-XX:TieredStopAtLevel=1",
+                JvmOptions.ECONOMICAL,
                 "-Xmx256m",
                 "-cp",
                 System.getProperty("java.class.path"),

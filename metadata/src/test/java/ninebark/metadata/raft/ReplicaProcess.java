@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import ninebark.storagenode.Uninterruptibly;
+import ninebark.storagenode.fixture.JvmOptions;
 import ninebark.storagenode.shard.RocksMemory;
 
 /**
@@ -58,7 +59,7 @@ final class ReplicaProcess {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+                JvmOptions.ECONOMICAL,
                 "-Xmx192m",
                 "-Dlogback.configurationFile="
                     + System.getProperty("replica.log", "logback-test.xml"),
