@@ -15,6 +15,7 @@ import ninebark.storagenode.fixture.Soak;
 import ninebark.storagenode.fixture.Waiting;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +34,10 @@ class FaultsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CALM = Duration.ofSeconds(30);
 
-  /** The gate has one fault for each, and the soak test all. {@link ClusterIT} kills processes. */
+  /**
+   * The short form has one fault for each, and the long form all. {@link ClusterIT} kills
+   * processes.
+   */
   enum Layout {
     EQUAL_MACHINES("--machines=3", "pause-leader"),
     SEPARATE_ROLES(
@@ -41,11 +45,11 @@ class FaultsIT {
         "partition-leader");
 
     final String shape;
-    final String inGate;
+    final String onlyFault;
 
-    Layout(String shape, String inGate) {
+    Layout(String shape, String onlyFault) {
       this.shape = shape + " --networks";
-      this.inGate = inGate;
+      this.onlyFault = onlyFault;
     }
   }
 
@@ -72,7 +76,11 @@ class FaultsIT {
     injectFaults(Layout.EQUAL_MACHINES, folder);
   }
 
+  /**
+   * In the gate, {@link ClusterIT} has this cluster and load, and the explorer cuts off leaders.
+   */
   @Test
+  @Tag("soak")
   void members_with_separate_roles_lose_no_data_and_stay_available(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
     injectFaults(Layout.SEPARATE_ROLES, folder);
@@ -87,7 +95,7 @@ class FaultsIT {
         new ClusterProcess(folder.resolve("cluster"), List.of(layout.shape.split(" ")))) {
       cluster = started;
       endpoints = cluster.startAll();
-      var only = System.getProperty("ninebark.fault", Soak.choose(layout.inGate, ".*"));
+      var only = System.getProperty("ninebark.fault", Soak.choose(layout.onlyFault, ".*"));
       var faults =
           new Faults(cluster, new Random(seed))
               .all().stream().filter(fault -> fault.name().matches(only)).toList();
