@@ -73,13 +73,18 @@ class TestQueueTest {
   }
 
   private static Run run(String selection, String part, String... properties) throws Exception {
+    var arguments = new ArrayList<>(List.of("TestQueue", selection, part, "0"));
+    arguments.addAll(List.of(properties));
+    return java(arguments);
+  }
+
+  private static Run java(List<String> arguments) throws Exception {
     var command =
         new ArrayList<>(
             List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
     command.addAll(
         List.of("-XX:TieredStopAtLevel=1", "-cp", project.resolve("target/runner").toString()));
-    command.addAll(List.of("TestQueue", selection, part, "0"));
-    command.addAll(List.of(properties));
+    command.addAll(arguments);
     var process =
         new ProcessBuilder(command).directory(project.toFile()).redirectErrorStream(true).start();
     var output = process.inputReader().readAllAsString();
@@ -136,5 +141,84 @@ class TestQueueTest {
         "module/src/main/java/sample/Second.java\n.ci/passes\n");
     assertThat(run("changed", "1/1").output())
         .contains("FAILED in module/SecondTest: fails", "1 passed, 1 failed, 0 skipped");
+  }
+
+  private static Path planRelease(String steps) throws IOException {
+    Files.writeString(project.resolve(".ci/release-plan"), steps);
+    return Files.writeString(
+        Files.createDirectories(project.resolve("deploy/docs/reference"))
+            .resolve("RELEASE-TESTS.md"),
+        "## Release 1\n\n| A, `true` | old | 1 min | passed |\n");
+  }
+
+  private static Run release(String commit) throws Exception {
+    return java(List.of("ReleaseRun", "2", commit));
+  }
+
+  @Test
+  void release_tests_resume_with_the_steps_that_failed_were_interrupted_or_lost_their_row()
+      throws Exception {
+    var page =
+        planRelease(
+            """
+            a | 1 | A | true
+            b | 1 | B | test -e fixed
+            c | 1 | C | if [ ! -e fixed ]; then kill -9 $PPID; fi
+            """);
+    assertThat(release("first").exitCode()).isNotZero();
+    assertThat(page)
+        .content()
+        .contains("first | 1 min | failed with exit code 1", "fi` | – | – | not run");
+
+    Files.createFile(project.resolve("fixed"));
+    assertThat(release("second").exitCode()).isZero();
+    Files.writeString(
+        page, Files.readString(page).replaceFirst("\\| B.*", "| by hand | – | – | passed |"));
+    assertThat(release("third").exitCode()).isZero();
+
+    assertThat(page)
+        .hasContent(
+            """
+            ## Release 2
+
+            | test | commit | duration | result |
+            |---|---|---|---|
+            | A, `true` | first | 1 min | passed |
+            | by hand | – | – | passed |
+            | C, `if [ ! -e fixed ]; then kill -9 $PPID; fi` | second | 1 min | passed |
+            | B, `test -e fixed` | third | 1 min | passed |
+
+            ## Release 1
+
+            | A, `true` | old | 1 min | passed |
+            """);
+  }
+
+  @Test
+  void the_table_of_a_release_hides_neither_skipped_tests_nor_a_step_that_hangs() throws Exception {
+    var page =
+        planRelease(
+            """
+            some | 1 | A | echo 3 passed, 0 failed, 1 skipped
+            all  | 1 | B | echo 0 passed, 0 failed, 2 skipped
+            hang | 0 | C | sleep 600
+            """);
+    var run = release("first");
+
+    assertThat(run.exitCode()).isOne();
+    assertThat(run.output()).contains("1 of 3 steps have passed");
+    assertThat(page)
+        .content()
+        .contains("but skipped 1 of 4 tests", "all its tests were skipped", "its time limit");
+  }
+
+  @Test
+  void the_real_release_tests_are_planned_for_at_most_four_hours() throws IOException {
+    var minutes =
+        Files.readAllLines(Path.of("../.ci/release-plan")).stream()
+            .filter(line -> !line.startsWith("#"))
+            .mapToInt(line -> Integer.parseInt(line.split("\\|", -1)[1].strip()));
+
+    assertThat(minutes.sum()).isBetween(1, 240);
   }
 }
