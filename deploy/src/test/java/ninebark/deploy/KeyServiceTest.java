@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.gateway.client.ClientKey;
 import ninebark.gateway.http.message.Headers;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,8 +38,20 @@ class KeyServiceTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
+  private static TestStore service;
+
   @TempDir Path folder;
   private final Map<String, String> environment = new HashMap<>(TestStore.KEYS);
+
+  @BeforeAll
+  static void startService(@TempDir Path shared) throws Exception {
+    service = TestStore.start(shared.resolve("service"), "");
+  }
+
+  @AfterAll
+  static void stopService() {
+    service.close();
+  }
 
   @BeforeEach
   void setCredentials() {
@@ -88,55 +102,69 @@ class KeyServiceTest {
 
   @Test
   void a_store_works_for_a_limited_time_without_its_key_service() throws Exception {
-    try (var service = TestStore.start(folder.resolve("service"), "")) {
-      var endpoint = service.endpoint();
-      var key = createKey(endpoint);
-      var other = createKey(endpoint);
-      try (var store = start("aws-kms", endpoint, key);
-          var s3 = store.clientWithoutRetries()) {
-        assertThat(rootKey()).startsWith("encrypted ");
-        s3.createBucket(r -> r.bucket("papers"));
-        s3.putObject(r -> r.bucket("papers").key("k"), RequestBody.fromString("text"));
+    var endpoint = service.endpoint();
+    var key = createKey(endpoint);
+    try (var store = start("aws-kms", endpoint, key);
+        var s3 = store.clientWithoutRetries()) {
+      s3.createBucket(r -> r.bucket("papers"));
+      s3.putObject(r -> r.bucket("papers").key("k"), RequestBody.fromString("text"));
 
-        var _ = kms(endpoint, "DisableKey", Map.of("KeyId", key));
-        assertThat(s3.getObjectAsBytes(r -> r.bucket("papers").key("k")).asUtf8String())
-            .isEqualTo("text");
-        Await.await(
-            TIMEOUT,
-            () -> {
-              try {
-                return s3.listBuckets().buckets().isEmpty();
-              } catch (S3Exception refused) {
-                assertThat(refused).hasMessageContaining("does not decrypt the root key");
-                return true;
-              }
-            });
-        assertThat(store.pages().json("/status").toString()).contains("DisabledException");
+      var _ = kms(endpoint, "DisableKey", Map.of("KeyId", key));
+      assertThat(s3.getObjectAsBytes(r -> r.bucket("papers").key("k")).asUtf8String())
+          .isEqualTo("text");
+      Await.await(
+          TIMEOUT,
+          () -> {
+            try {
+              return s3.listBuckets().buckets().isEmpty();
+            } catch (S3Exception refused) {
+              assertThat(refused).hasMessageContaining("does not decrypt the root key");
+              return true;
+            }
+          });
+      assertThat(store.pages().json("/status").toString()).contains("DisabledException");
 
-        var _ = kms(endpoint, "EnableKey", Map.of("KeyId", key));
-        Await.await(
-            TIMEOUT,
-            () -> {
-              try {
-                return s3.getObjectAsBytes(r -> r.bucket("papers").key("k"))
-                    .asUtf8String()
-                    .equals("text");
-              } catch (S3Exception refused) {
-                return false;
-              }
-            });
-        // A rotation saves the new version encrypted too.
-        assertThat(Main.run("keys", "root", "rotate", "--admin", store.admin())).isZero();
-        assertThat(rootKey()).startsWith("encrypted ").hasLineCount(1);
-      }
-      assertThatThrownBy(() -> start("aws-kms", endpoint, other))
-          .hasMessageContaining("IncorrectKeyException");
-      assertThatThrownBy(() -> TestStore.start(folder.resolve("data"), "", environment))
-          .hasMessageContaining("expected 'key-service'");
-      start("aws-kms", endpoint, key).close();
+      var _ = kms(endpoint, "EnableKey", Map.of("KeyId", key));
+      Await.await(
+          TIMEOUT,
+          () -> {
+            try {
+              return s3.getObjectAsBytes(r -> r.bucket("papers").key("k"))
+                  .asUtf8String()
+                  .equals("text");
+            } catch (S3Exception refused) {
+              return false;
+            }
+          });
     }
-    assertThatThrownBy(() -> start("aws-kms", URI.create("http://127.0.0.1:9"), "key"))
+  }
+
+  @Test
+  void a_rotated_root_key_is_saved_encrypted_too() throws Exception {
+    var key = createKey(service.endpoint());
+    try (var store = start("aws-kms", service.endpoint(), key)) {
+      var first = rootKey();
+      assertThat(first).startsWith("encrypted ");
+      assertThat(Main.run("keys", "root", "rotate", "--admin", store.admin())).isZero();
+      assertThat(rootKey()).startsWith("encrypted ").hasLineCount(1).isNotEqualTo(first);
+    }
+    start("aws-kms", service.endpoint(), key).close();
+  }
+
+  @Test
+  void a_start_needs_the_service_and_the_key_that_encrypted_the_root_key() throws Exception {
+    var endpoint = service.endpoint();
+    var key = createKey(endpoint);
+    var other = createKey(endpoint);
+    start("aws-kms", endpoint, key).close();
+
+    assertThatThrownBy(() -> start("aws-kms", endpoint, other))
+        .hasMessageContaining("IncorrectKeyException");
+    assertThatThrownBy(() -> TestStore.start(folder.resolve("data"), "", environment))
+        .hasMessageContaining("expected 'key-service'");
+    assertThatThrownBy(() -> start("aws-kms", URI.create("http://127.0.0.1:9"), key))
         .hasMessageContaining("does not respond");
+    start("aws-kms", endpoint, key).close();
   }
 
   /** This server responds as Vault 1.21 does, except that it encrypts nothing. */
