@@ -59,6 +59,63 @@ final class LocalDisk implements AutoCloseable {
     Optional<ShardStore> openNew(Drive before) throws IOException;
   }
 
+  private sealed interface State {}
+
+  private record Online(ShardStore store) implements State {}
+
+  /**
+   * A disk without an open store.
+   *
+   * @param nextProgress the time by which a running rebuild must have made progress
+   * @param failedPercent the progress at which a rebuild has failed, for example at an unreadable
+   *     sector. The disk keeps that fault until an attempt gets further, because a rebuilding disk
+   *     is never given up.
+   * @param previous empty if the disk has never been online in this process
+   */
+  private record Offline(
+      DiskStatus lastStatus,
+      Deadline nextProgress,
+      OptionalInt failedPercent,
+      Optional<PreviousStore> previous)
+      implements State {
+    Offline(DiskStatus status, Optional<PreviousStore> previous) {
+      this(status, Deadline.after(REBUILD_STALLED_AFTER), OptionalInt.empty(), previous);
+    }
+
+    DiskStatus status() {
+      return lastStatus.isRebuilding() && nextProgress.left().isZero()
+          ? statusWith(DiskFault.STALLED)
+          : lastStatus;
+    }
+
+    Offline withFault(DiskFault fault) {
+      return new Offline(statusWith(fault), nextProgress, failedPercent, previous);
+    }
+
+    Offline afterProgress(int percent) {
+      boolean isFurther = failedPercent.isEmpty() || percent > failedPercent.getAsInt();
+      return new Offline(
+          isFurther ? DiskStatus.rebuilding(percent) : lastStatus,
+          Deadline.after(REBUILD_STALLED_AFTER),
+          failedPercent,
+          previous);
+    }
+
+    Offline afterFailedOpening(DiskFault fault) {
+      var percent =
+          lastStatus.isRebuilding() ? OptionalInt.of(lastStatus.rebuiltPercent()) : failedPercent;
+      return new Offline(statusWith(fault), nextProgress, percent, previous);
+    }
+  }
+
+  /** The store of a disk that went offline: the thread that closes it, and the end of its log. */
+  private record PreviousStore(Thread closer, UUID incarnation, LogPosition end) {
+    /** A store with another incarnation may rightly have a shorter log. */
+    boolean isAheadOf(ShardStore reopened) {
+      return reopened.incarnation().equals(incarnation) && reopened.end().compareTo(end) < 0;
+    }
+  }
+
   private final DiskLocation location;
   private final Opener opener;
   private final Supplier<List<Duration>> peerWriteTimes;
@@ -67,13 +124,8 @@ final class LocalDisk implements AutoCloseable {
   private final Thread maintainer;
   private final DiskGauges gauges;
 
-  private volatile Optional<ShardStore> store;
-
-  /** The status while there is no store. */
-  private volatile DiskStatus offlineStatus;
-
-  /** The time by which a running rebuild must have made progress. */
-  private volatile Deadline nextProgress = Deadline.after(REBUILD_STALLED_AFTER);
+  /** Changed by the maintenance thread only. */
+  private volatile State state;
 
   /** True until an empty folder has replaced the disk's folder. */
   private volatile boolean replacing;
@@ -81,25 +133,8 @@ final class LocalDisk implements AutoCloseable {
   /** The current or last known drive. */
   private volatile Drive drive;
 
-  /**
-   * Closes the store of a disk that went offline. Used by the maintenance thread only, as are the
-   * following fields.
-   */
-  private Optional<Thread> closer = Optional.empty();
-
-  /** The end of the disk's log when the disk went offline. */
-  private LogPosition lastEnd = LogPosition.START;
-
-  /** The incarnation of that log. A store with another incarnation may have a shorter log. */
-  private UUID lastIncarnation = DiskLocation.UNKNOWN_INCARNATION;
-
+  /** Used by the maintenance thread only. */
   private String lastFailure = "";
-
-  /**
-   * The progress at which a rebuild has failed, for example at an unreadable sector. The disk keeps
-   * that fault until an attempt gets further, because a rebuilding disk is never given up.
-   */
-  private OptionalInt failedPercent = OptionalInt.empty();
 
   /**
    * @param store empty if the disk could not be opened for the reason in {@code offlineStatus}
@@ -114,8 +149,8 @@ final class LocalDisk implements AutoCloseable {
       Duration interval,
       MeterRegistry registry) {
     this.location = location;
-    this.store = store;
-    this.offlineStatus = offlineStatus;
+    state =
+        store.isPresent() ? new Online(store.get()) : new Offline(offlineStatus, Optional.empty());
     drive = store.map(ShardStore::drive).orElse(location.drive());
     this.opener = opener;
     this.peerWriteTimes = peerWriteTimes;
@@ -143,7 +178,7 @@ final class LocalDisk implements AutoCloseable {
 
   /** Returns the opened store, empty while the disk is offline. */
   Optional<ShardStore> store() {
-    return store;
+    return state instanceof Online(var open) ? Optional.of(open) : Optional.empty();
   }
 
   /** See {@link ninebark.storagenode.Disks#replace}. */
@@ -157,34 +192,35 @@ final class LocalDisk implements AutoCloseable {
   }
 
   DiskStatus status() {
-    return store.map(ShardStore::status).orElseGet(this::statusWithoutStore);
+    return switch (state) {
+      case Online(var open) -> open.status();
+      case Offline offline -> offline.status();
+    };
   }
 
-  private DiskStatus statusWithoutStore() {
-    var status = offlineStatus;
-    return status.isRebuilding() && nextProgress.left().isZero()
-        ? DiskStatus.offline(Optional.of(DiskFault.STALLED))
-        : status;
+  private static DiskStatus statusWith(DiskFault fault) {
+    return DiskStatus.offline(Optional.of(fault));
   }
 
-  private void setFault(DiskFault fault) {
-    offlineStatus = DiskStatus.offline(Optional.of(fault));
+  /** Returns the state during an attempt to open the disk, whose progress changes it. */
+  private Offline offline() {
+    return (Offline) state;
   }
 
   private boolean mayContinueRebuild(int percent) {
-    nextProgress = Deadline.after(REBUILD_STALLED_AFTER);
-    if (failedPercent.isEmpty() || percent > failedPercent.getAsInt()) {
-      offlineStatus = DiskStatus.rebuilding(percent);
-    }
+    state = offline().afterProgress(percent);
     return closing.getCount() > 0 && !replacing;
   }
 
   private void run() {
     try {
       while (!closing.await(
-          (store.isPresent() ? interval : SEARCH_INTERVAL).toNanos(), TimeUnit.NANOSECONDS)) {
+          (state instanceof Online ? interval : SEARCH_INTERVAL).toNanos(), TimeUnit.NANOSECONDS)) {
         try {
-          maintain();
+          switch (state) {
+            case Online(var open) -> maintain(open);
+            case Offline offline -> reopen(offline.previous());
+          }
           lastFailure = "";
         } catch (IOException failure) {
           report(failure);
@@ -206,12 +242,7 @@ final class LocalDisk implements AutoCloseable {
     }
   }
 
-  private void maintain() throws IOException {
-    if (store.isEmpty()) {
-      reopen();
-      return;
-    }
-    var open = store.get();
+  private void maintain(ShardStore open) throws IOException {
     if (replacing) {
       LOG.warn("disk {} at {} is closed for its replacement", location.disk(), drive);
       closeStore(open, DiskFault.CLOSING);
@@ -243,19 +274,18 @@ final class LocalDisk implements AutoCloseable {
 
   private void closeStore(ShardStore closing, DiskFault reason) {
     drive = closing.drive();
-    lastEnd = closing.end();
-    lastIncarnation = closing.incarnation();
-    setFault(reason);
-    store = Optional.empty();
-    closer = Optional.of(Thread.ofPlatform().name("disk-closer").daemon().start(closing::close));
+    var closer = Thread.ofPlatform().name("disk-closer").daemon().unstarted(closing::close);
+    var previous = new PreviousStore(closer, closing.incarnation(), closing.end());
+    state = new Offline(statusWith(reason), Optional.of(previous));
+    closer.start();
   }
 
-  private void reopen() throws IOException {
-    if (closer.filter(Thread::isAlive).isPresent()) {
+  private void reopen(Optional<PreviousStore> previous) throws IOException {
+    if (previous.isPresent() && previous.get().closer().isAlive()) {
       return;
     }
     if (replacing) {
-      setFault(DiskFault.REPLACED);
+      state = offline().withFault(DiskFault.REPLACED);
     }
     Optional<ShardStore> found;
     try {
@@ -263,31 +293,27 @@ final class LocalDisk implements AutoCloseable {
     } catch (ReplayProgress.Stopped _) {
       return;
     } catch (IOException | RuntimeException failure) {
-      if (offlineStatus.isRebuilding()) {
-        failedPercent = OptionalInt.of(offlineStatus.rebuiltPercent());
-      }
-      setFault(DeviceMonitor.fault(failure));
+      state = offline().afterFailedOpening(DeviceMonitor.fault(failure));
       throw failure;
     }
     if (found.isEmpty()) {
-      if (offlineStatus.isRebuilding()) {
-        setFault(DiskFault.MISSING);
+      if (offline().lastStatus().isRebuilding()) {
+        state = offline().withFault(DiskFault.MISSING);
       }
       return;
     }
     var reopened = found.get();
-    if (reopened.incarnation().equals(lastIncarnation) && reopened.end().compareTo(lastEnd) < 0) {
+    if (previous.isPresent() && previous.get().isAheadOf(reopened)) {
       reopened.close();
-      setFault(DiskFault.CHANGED);
+      state = offline().withFault(DiskFault.CHANGED);
       throw new IOException(
           "the folder's log ends at %s, expected %s or later; the folder is not used"
-              .formatted(reopened.end(), lastEnd));
+              .formatted(reopened.end(), previous.get().end()));
     }
     LOG.info("disk {} is online at {}", location.disk(), reopened.drive());
     drive = reopened.drive();
     replacing = false;
-    failedPercent = OptionalInt.empty();
-    store = found;
+    state = new Online(reopened);
   }
 
   /**
@@ -306,8 +332,13 @@ final class LocalDisk implements AutoCloseable {
             .start(
                 () -> {
                   join(maintainer, Duration.ofDays(1));
-                  closer.ifPresent(thread -> join(thread, Duration.ofDays(1)));
-                  store.ifPresent(ShardStore::close);
+                  switch (state) {
+                    case Online(var open) -> open.close();
+                    case Offline offline ->
+                        offline
+                            .previous()
+                            .ifPresent(store -> join(store.closer(), Duration.ofDays(1)));
+                  }
                 });
     if (!join(ending, isStalled ? STALLED_CLOSE_TIMEOUT : CLOSE_TIMEOUT)) {
       LOG.error("disk {} at {} does not respond and was not closed", location.disk(), drive);
