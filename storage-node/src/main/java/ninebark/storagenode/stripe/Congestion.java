@@ -18,8 +18,6 @@ final class Congestion {
   /** The median above which the store is congested, as a share of the time that is allowed. */
   private static final double HIGH_SHARE = 0.2;
 
-  private static final double STEP = 1.05;
-
   /** A shorter burst, such as the requests that have waited for an election, is no overload. */
   private static final long MIN_NANOS = Duration.ofSeconds(4).toNanos();
 
@@ -29,7 +27,8 @@ final class Congestion {
   private static final long MAX_GAP_NANOS = Duration.ofMillis(500).toNanos();
 
   /** An estimate that stays near the threshold, so that some dozen requests can move it across. */
-  private double medianShare = HIGH_SHARE / 4;
+  private final MedianEstimate medianShare =
+      new MedianEstimate(HIGH_SHARE / 4, HIGH_SHARE / 4, HIGH_SHARE * 2);
 
   private long lastNanos;
   private long leftNanos;
@@ -40,13 +39,9 @@ final class Congestion {
    * @param share its duration, divided by the shortest time after which it would have been late
    */
   synchronized void add(double share, long now) {
-    medianShare =
-        Math.clamp(
-            share > medianShare ? medianShare * STEP : medianShare / STEP,
-            HIGH_SHARE / 4,
-            HIGH_SHARE * 2);
+    medianShare.add(share);
     long passed = Math.max(0, now - lastNanos);
-    long gained = medianShare > HIGH_SHARE ? 2 * Math.min(passed, MAX_GAP_NANOS) : 0;
+    long gained = medianShare.value() > HIGH_SHARE ? 2 * Math.min(passed, MAX_GAP_NANOS) : 0;
     leftNanos = Math.clamp(leftNanos - passed + gained, 0, MAX_DRAIN_NANOS);
     lastNanos = now;
   }

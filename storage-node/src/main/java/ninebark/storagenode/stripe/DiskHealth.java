@@ -80,11 +80,9 @@ final class DiskHealth {
 
   private double deviationNanos;
 
-  /**
-   * An estimate that moves by a small step with each read. Unlike the mean, one slow machine of
-   * three hardly raises it.
-   */
-  private double medianReadNanos = 20_000_000;
+  /** Unlike the mean, one slow machine of three hardly raises it. */
+  private final MedianEstimate medianReadNanos =
+      new MedianEstimate(20_000_000, 1, Double.MAX_VALUE);
 
   /**
    * The beginning of the newest read that has ended. Guarded by this, as are the fields beside it.
@@ -214,7 +212,7 @@ final class DiskHealth {
 
   /** Reads differ more than the shards of one write do, so they get twice the median. */
   private synchronized long usualReadNanos() {
-    return (long) (2 * medianReadNanos);
+    return (long) (2 * medianReadNanos.value());
   }
 
   /** Follows a request on a thread of its own, because its caller may go on without it. */
@@ -290,8 +288,7 @@ final class DiskHealth {
 
   private synchronized void smooth(long beganNanos) {
     long nanos = System.nanoTime() - beganNanos;
-    medianReadNanos =
-        Math.max(1, nanos > medianReadNanos ? medianReadNanos * 1.05 : medianReadNanos / 1.05);
+    medianReadNanos.add((double) nanos);
     if (beganNanos - newestReadNanos > 0) {
       newestReadNanos = beganNanos;
     } else if (nanos > SLOW_FACTOR * hedgeDelayNanos()) {

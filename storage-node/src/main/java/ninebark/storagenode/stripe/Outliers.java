@@ -104,12 +104,21 @@ final class Outliers {
           .forEach(each -> exclusionsOf(each).forEach(exclusion -> exclusion.prolong(now)));
       return List.of();
     }
-    if (debt >= limit) {
-      readmitOthersIfNeeded(drive, tree, isOnline, now);
-    }
-    if ((debt < limit && !wasRecentlyExcluded(disk, now))
-        || !isMinority(troubled(tree, isOnline, now), tree.drives())) {
+    if (debt < limit && !wasRecentlyExcluded(disk, now)) {
       return List.of();
+    }
+    var troubled = troubled(tree, isOnline, now);
+    if (!isMinority(troubled, tree.drives())) {
+      // A drive that hangs now must not stay in use because another machine was slow a while ago.
+      var isQuiet = isQuietElsewhere(drive, isOnline, now);
+      if (debt < limit
+          || !isMinority(troubled.stream().filter(isQuiet.negate()).toList(), tree.drives())) {
+        return List.of();
+      }
+      troubled.stream()
+          .filter(isQuiet)
+          .flatMap(quiet -> quiet.folders().stream())
+          .forEach(folder -> exclusions.remove(folder.disk()));
     }
     var excluded = new ArrayList<>(List.of(drive));
     if (!tree.isSingleServer()
@@ -141,22 +150,13 @@ final class Outliers {
     return debt != null && now - debt.updated < debt.lateAfterNanos;
   }
 
-  /** A drive that hangs now must not stay in use because another machine was slow a while ago. */
-  private void readmitOthersIfNeeded(
-      PhysicalDrive late, FailureDomains tree, Predicate<DiskId> isOnline, long now) {
-    Predicate<PhysicalDrive> isQuiet =
-        drive ->
-            !drive.machine().equals(late.machine())
-                && !isLate(drive, now)
-                && isOnline.test(drive.folders().getFirst().disk());
-    var troubled = troubled(tree, isOnline, now);
-    if (!isMinority(troubled, tree.drives())
-        && isMinority(troubled.stream().filter(isQuiet.negate()).toList(), tree.drives())) {
-      troubled.stream()
-          .filter(isQuiet)
-          .flatMap(drive -> drive.folders().stream())
-          .forEach(folder -> exclusions.remove(folder.disk()));
-    }
+  /** Selects the drives of other machines that are online and have no late request. */
+  private Predicate<PhysicalDrive> isQuietElsewhere(
+      PhysicalDrive late, Predicate<DiskId> isOnline, long now) {
+    return drive ->
+        !drive.machine().equals(late.machine())
+            && !isLate(drive, now)
+            && isOnline.test(drive.folders().getFirst().disk());
   }
 
   private List<PhysicalDrive> troubled(FailureDomains tree, Predicate<DiskId> isOnline, long now) {
