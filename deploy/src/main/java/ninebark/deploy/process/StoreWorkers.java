@@ -210,16 +210,14 @@ final class StoreWorkers {
             Optional.of(cache),
             Optional.of(core.tiers()),
             () -> nearlyFull.filter(NearlyFullDisks::isReclaiming).isPresent(),
-            new UploadPackMemory(core.index(), AvailableMemory.packMemoryBytes(config)));
-    var store =
-        resources.add(
-            stripes(
-                config.stripes().withLongerTimeouts(config.disk().spinUpTime()),
-                traffic,
-                services,
-                meters));
-    store.delegatePacksTo(new NodePacks(core.tasks(), core.map(), core.disks()::disk));
-    return store;
+            new UploadPackMemory(core.index(), AvailableMemory.packMemoryBytes(config)),
+            Optional.of(new NodePacks(core.tasks(), core.map(), core.disks()::disk)));
+    return resources.add(
+        stripes(
+            config.stripes().withLongerTimeouts(config.disk().spinUpTime()),
+            traffic,
+            services,
+            meters));
   }
 
   private Optional<DiskRetirement> retirement() {

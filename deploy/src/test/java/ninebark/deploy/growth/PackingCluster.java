@@ -216,20 +216,6 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
     var views = new HashMap<DiskId, ShardDisk>();
     disks.keySet().forEach(id -> views.put(id, counted(id, leaderBytes::add)));
     Function<DiskId, Optional<ShardDisk>> seen = id -> Optional.of(views.get(id));
-    var store =
-        new StripeStore(
-            new StripeConfig(usual.writeMemoryBytes(), usual.readMemoryBytes(), sizes),
-            DataCipher.withoutKey(),
-            () -> map,
-            seen,
-            () -> now,
-            ThreadLocalRandom::current,
-            (extent, _, _, _) -> {
-              throw new AssertionError(extent + " is damaged");
-            },
-            new ClientTraffic(),
-            StripeStore.ClientServices.NONE,
-            new SimpleMeterRegistry());
     var atLevel =
         new ForwardingIndex() {
           @Override
@@ -244,8 +230,24 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
           }
         };
     var tasks = new ClusterTasks(atLevel, this, new TaskRunner(seen), new SimpleMeterRegistry());
-    store.delegatePacksTo(new NodePacks(nodeCount > 1 ? tasks : this, () -> map, seen));
-    return store;
+    return new StripeStore(
+        new StripeConfig(usual.writeMemoryBytes(), usual.readMemoryBytes(), sizes),
+        DataCipher.withoutKey(),
+        () -> map,
+        seen,
+        () -> now,
+        ThreadLocalRandom::current,
+        (extent, _, _, _) -> {
+          throw new AssertionError(extent + " is damaged");
+        },
+        new ClientTraffic(),
+        new StripeStore.ClientServices(
+            Optional.empty(),
+            Optional.empty(),
+            () -> false,
+            () -> 0,
+            Optional.of(new NodePacks(nodeCount > 1 ? tasks : this, () -> map, seen))),
+        new SimpleMeterRegistry());
   }
 
   /** Returns a view of a disk that reports the bytes of shards which pass through it. */

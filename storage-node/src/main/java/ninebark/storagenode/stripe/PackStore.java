@@ -77,7 +77,7 @@ final class PackStore implements Packs {
 
   private final int memoryKib;
 
-  private volatile Optional<PackNodes> nodes = Optional.empty();
+  private final Optional<PackNodes> nodes;
 
   /**
    * Buffers for reads. There are more buffers than readers, to reconstruct the shard of a slow
@@ -91,8 +91,9 @@ final class PackStore implements Packs {
     }
   }
 
-  PackStore(StripeStore store, Arena arena) {
+  PackStore(StripeStore store, Arena arena, Optional<PackNodes> nodes) {
     this.store = store;
+    this.nodes = nodes;
     shortReads =
         new Readers(
             arena, EncryptedLength.of(store.config.internal().pieceBytes()), READS_AT_ONCE, 4);
@@ -108,10 +109,6 @@ final class PackStore implements Packs {
             1);
     memoryKib = isTight ? 1 : Math.clamp(writeBytes >> 10, 1, Integer.MAX_VALUE);
     memory = new Semaphore(memoryKib, true);
-  }
-
-  void delegateTo(PackNodes others) {
-    nodes = Optional.of(others);
   }
 
   @Override

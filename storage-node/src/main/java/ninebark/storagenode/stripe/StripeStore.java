@@ -147,15 +147,18 @@ public final class StripeStore implements Stripes, AutoCloseable {
    *     disks then wait instead of failing
    * @param packMemoryBytes returns the memory in which large uploads may fill packs; 0 if they must
    *     write stripes
+   * @param packNodes write the packs whenever they accept orders; empty if this process writes all
    */
   public record ClientServices(
       Optional<StripeCache> cache,
       Optional<RemotePacks> remotePacks,
       BooleanSupplier isReclaiming,
-      LongSupplier packMemoryBytes) {
+      LongSupplier packMemoryBytes,
+      Optional<PackNodes> packNodes) {
     /** For a store that uses only the disks, such as that of index snapshots. */
     public static final ClientServices NONE =
-        new ClientServices(Optional.empty(), Optional.empty(), () -> false, () -> 0);
+        new ClientServices(
+            Optional.empty(), Optional.empty(), () -> false, () -> 0, Optional.empty());
   }
 
   /**
@@ -236,7 +239,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     metrics.registerPool("remote-piece", remotePieceBuffers);
     metrics.registerPool("remote-compressed-piece", remoteCompressedBuffers);
     metrics.registerPool("rebuild", reconstructionBuffers);
-    packs = new PackStore(this, arena);
+    packs = new PackStore(this, arena, services.packNodes());
   }
 
   long encodingMemoryBytes() {
@@ -304,11 +307,6 @@ public final class StripeStore implements Stripes, AutoCloseable {
   public boolean isOverloaded() {
     return disks.health.isCongested()
         && smallStripeBuffers.longestWait(ClientId.current()).compareTo(MAX_QUEUE_TIME) > 0;
-  }
-
-  /** Lets these nodes write the packs from now on, whenever they accept orders. */
-  public void delegatePacksTo(PackNodes nodes) {
-    packs.delegateTo(nodes);
   }
 
   /**

@@ -137,7 +137,7 @@ class UploadPackCrashTest {
         (_, _, _, _) -> {},
         new ClientTraffic(),
         new StripeStore.ClientServices(
-            Optional.empty(), Optional.empty(), () -> false, () -> 16 << 20),
+            Optional.empty(), Optional.empty(), () -> false, () -> 16 << 20, Optional.empty()),
         new SimpleMeterRegistry());
   }
 

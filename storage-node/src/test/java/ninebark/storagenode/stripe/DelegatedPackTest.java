@@ -129,8 +129,13 @@ class DelegatedPackTest {
     var text = "compressible ".repeat(30_000).getBytes(StandardCharsets.UTF_8);
     var kind = new StripeKind(TestCluster.RS62, Optional.empty(), Optional.of(Compression.ZSTD));
     contents.put(cluster.put(text, kind).getFirst(), text);
-    cluster.store.delegatePacksTo(
-        new NodePacks(new Nodes(), () -> cluster.map, cluster.disks::disk));
+    cluster.restartStore(
+        new StripeStore.ClientServices(
+            Optional.empty(),
+            Optional.empty(),
+            () -> false,
+            () -> 0,
+            Optional.of(new NodePacks(new Nodes(), () -> cluster.map, cluster.disks::disk))));
   }
 
   @AfterEach

@@ -139,7 +139,8 @@ class PackStoreTest {
           }
         };
     cluster.restartStore(
-        new StripeStore.ClientServices(Optional.empty(), Optional.of(tier), () -> false, () -> 0));
+        new StripeStore.ClientServices(
+            Optional.empty(), Optional.of(tier), () -> false, () -> 0, Optional.empty()));
 
     assertThat(pack(stored.keySet())).hasSameSizeAs(stored);
     assertThat(reads).containsExactlyElementsOf(stored.keySet());

@@ -193,7 +193,7 @@ class SickMachineTest {
     healed.complete(null);
     cluster.restartStore(
         new StripeStore.ClientServices(
-            Optional.empty(), Optional.empty(), () -> false, () -> 256L << 20));
+            Optional.empty(), Optional.empty(), () -> false, () -> 256L << 20, Optional.empty()));
     cluster.wrapper = TroubleTest.Intercepted::new;
     cluster.putAllBack();
     healed = new CompletableFuture<>();

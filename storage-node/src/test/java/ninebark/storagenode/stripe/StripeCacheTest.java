@@ -72,7 +72,8 @@ class StripeCacheTest {
 
   private void restartStore() {
     cluster.restartStore(
-        new StripeStore.ClientServices(cache, Optional.of(provider), () -> false, () -> 0));
+        new StripeStore.ClientServices(
+            cache, Optional.of(provider), () -> false, () -> 0, Optional.empty()));
   }
 
   @AfterEach

@@ -78,7 +78,7 @@ class UploadPackTest {
     cluster.wrapper = UnaryOperator.identity();
     cluster.restartStore(
         new StripeStore.ClientServices(
-            Optional.empty(), Optional.empty(), () -> false, limitBytes::get));
+            Optional.empty(), Optional.empty(), () -> false, limitBytes::get, Optional.empty()));
   }
 
   @AfterAll
