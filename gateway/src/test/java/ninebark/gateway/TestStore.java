@@ -193,21 +193,20 @@ public final class TestStore implements AutoCloseable {
         InetSocketAddress.createUnresolved("127.0.0.1", port),
         CERTIFICATES,
         config,
-        accounts(),
-        new SecretBox(rootKeys),
-        new DataCipher(rootKeys),
-        connection,
-        stripes,
-        classes(),
-        Md5.JDK,
-        DayLength.ONE_DAY,
-        (bucket, version) -> {},
-        new SecureRandom(),
-        StoreClock.of(clock),
-        new ClientTraffic(),
-        Tracer.LOCAL,
-        AuditLog.NONE,
-        meters);
+        new Gateway.Store(
+            accounts(),
+            new SecretBox(rootKeys),
+            new DataCipher(rootKeys),
+            connection,
+            stripes,
+            classes(),
+            Md5.JDK,
+            DayLength.ONE_DAY,
+            (bucket, target) -> {},
+            new SecureRandom(),
+            StoreClock.of(clock)),
+        new Gateway.Observers(
+            (bucket, version) -> {}, new ClientTraffic(), Tracer.LOCAL, AuditLog.NONE, meters));
   }
 
   private static StorageClasses classes() {

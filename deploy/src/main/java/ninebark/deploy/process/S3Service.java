@@ -15,10 +15,8 @@ import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.remote.replication.IdentityReplication;
 import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
-import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.TracedIndex;
-import ninebark.storagenode.background.ClientTraffic;
 
 /**
  * The S3 endpoint with its notifications and replication: the part of a {@link StoreGateway} that
@@ -51,30 +49,35 @@ final class S3Service {
             config.listen(),
             certificates,
             config.gateway(),
-            core.accounts(),
-            new SecretBox(core.rootKeys()),
-            core.cipher(),
-            new TracedIndex(core.index()),
-            workers.stripes,
-            core.classes(),
-            md5,
-            config.lifecycle().day(),
-            workers.accesses::recordRead,
-            inputs.random(),
-            clock,
-            workers.traffic,
-            resources.add(TraceExport.start(config.traces(), inputs.name(), Version.ofBuild())),
-            audit,
-            meters);
+            new Gateway.Store(
+                core.accounts(),
+                new SecretBox(core.rootKeys()),
+                core.cipher(),
+                new TracedIndex(core.index()),
+                workers.stripes,
+                core.classes(),
+                md5,
+                config.lifecycle().day(),
+                Replication::test,
+                inputs.random(),
+                clock),
+            new Gateway.Observers(
+                workers.accesses::recordRead,
+                workers.traffic,
+                resources.add(TraceExport.start(config.traces(), inputs.name(), Version.ofBuild())),
+                audit,
+                meters));
     workers.lifecycle.onAction(gateway.bucketLogs()::add);
     resources.addWorkers(gateway);
     resources.add(() -> gateway.close(drainTimeout.get()));
-    var copies = replication(workers.traffic);
-    var replication = new ChangeSender("replication", copies, core.index(), clock, meters);
-    gateway.feeds().add(replication);
-    gateway
-        .replicationTargets()
-        .setProgress(new ReplicationProgress(clock.instant(), replication::failures));
+    var copies =
+        new Replication(
+            core.index(),
+            gateway.replicationTargets(),
+            core.cluster(),
+            gateway.storedBytes(),
+            workers.traffic);
+    gateway.feeds().add(new ChangeSender(Replication.WORK, copies, core.index(), clock, meters));
     identityReplication =
         resources.add(new IdentityReplication(gateway.identities().shared(), clock));
     replicatedBuckets =
@@ -86,18 +89,6 @@ final class S3Service {
                 identityReplication,
                 clock,
                 meters));
-  }
-
-  private Replication replication(ClientTraffic traffic) {
-    var copies =
-        new Replication(
-            core.index(),
-            gateway.replicationTargets(),
-            core.cluster(),
-            gateway.storedBytes(),
-            traffic);
-    gateway.replicationTargets().setTest(copies::test);
-    return copies;
   }
 
   void start(BooleanSupplier isBackgroundLeader) {

@@ -75,6 +75,7 @@ import ninebark.gateway.services.admin.AdminAuthorizer;
 import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.gateway.services.admin.AdminServer;
 import ninebark.gateway.services.kms.KeyUseMonitor;
+import ninebark.gateway.services.minio.MinioApi;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.FailedCommandMonitor;
@@ -170,14 +171,20 @@ final class StoreAdmin {
         listener(
             endpoints(inputs.environment()),
             MetricsToken.obtain(inputs.environment(), data.folder.root(), data.rootKeys));
-    if (config.gateway().minioCompatibility().publicMetrics()) {
-      gateway.minio().publishMetrics(this::metrics);
-    }
-    gateway.minio().setReport(new ServerReport(status, readiness::check, Version.ofBuild()));
+    gateway.minio().completeStart(startedStore());
     resources.add(() -> listener.close(Duration.ZERO));
     resources.add(localServer().publish());
     // Until now, the data folder would have sent a script to the addresses of the previous start.
     readiness.beginServing();
+  }
+
+  private MinioApi.StartedStore startedStore() {
+    return new MinioApi.StartedStore(
+        new ServerReport(status, readiness::check, Version.ofBuild()),
+        Optional.of(s3.tierCommands),
+        config.gateway().minioCompatibility().publicMetrics()
+            ? Optional.of(this::metrics)
+            : Optional.empty());
   }
 
   void start() {

@@ -106,7 +106,6 @@ final class StoreGateway {
     // The gateway has read the newest versions of the root key, which the tiers may need.
     data.tiers.refresh();
     tierCommands = new TierCommands(data.tiers, data.folder.cluster(), data.localKey.accessKeyId());
-    gateway.minio().setTiers(tierCommands);
     LongSupplier contentIds = () -> inputs.random().nextLong() & Long.MAX_VALUE;
     tiers =
         resources.add(

@@ -51,6 +51,7 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.targets.Bandwidth;
 import ninebark.gateway.s3.targets.ReplicationTarget;
 import ninebark.gateway.services.admin.AdminEndpoint;
+import ninebark.gateway.services.minio.MinioApi;
 import ninebark.gateway.services.minio.StoreReport;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.AccountId;
@@ -183,7 +184,11 @@ public final class SimulatedGateway {
     service =
         new S3Service(
             inputs, workers, Optional.empty(), Md5.JDK, AuditLog.NONE, config::drainTimeout);
-    service.gateway.minio().setReport(new AlwaysReady());
+    service
+        .gateway
+        .minio()
+        .completeStart(
+            new MinioApi.StartedStore(new AlwaysReady(), Optional.empty(), Optional.empty()));
     var changes = new MapChanges(index, map, config, this::machines);
     earlierCodes = workers.earlierCodes();
     var self = member(inputs.name(), "az-1");

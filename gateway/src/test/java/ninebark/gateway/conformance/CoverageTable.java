@@ -6,6 +6,7 @@ import java.lang.reflect.Proxy;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -35,6 +36,7 @@ import ninebark.gateway.s3.backend.ObjectKeys;
 import ninebark.gateway.s3.backend.ResourceAuthorizer;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.s3.operation.Operations;
+import ninebark.gateway.s3.targets.ReplicationProgress;
 import ninebark.gateway.s3.targets.ReplicationTargets;
 import ninebark.gateway.s3.watch.ChangeWatches;
 import ninebark.metadata.Index;
@@ -78,7 +80,12 @@ final class CoverageTable {
                 new BucketLogs(_ -> {}, new DeliveryProblems(InstantSource.system())),
                 new Destinations(Map.of(), unused(StoredDestinations.class)),
                 new ChangeWatches(index),
-                new ReplicationTargets(index, new SecretBox(new byte[32]), arn -> arn),
+                new ReplicationTargets(
+                    index,
+                    new SecretBox(new byte[32]),
+                    arn -> arn,
+                    (_, _) -> {},
+                    new ReplicationProgress(Instant.EPOCH, List::of)),
                 unused(Counter.class),
                 Limits.DEFAULT,
                 List.of(),

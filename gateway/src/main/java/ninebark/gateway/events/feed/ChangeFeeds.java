@@ -66,6 +66,14 @@ public final class ChangeFeeds implements Worker.Owner, AutoCloseable {
     senders.add(sender);
   }
 
+  /** Returns the consumers that fail in one kind of work, if this process sends the changes. */
+  public List<ChangeSender.Failure> failures(String work) {
+    return senders.stream()
+        .filter(sender -> sender.work().equals(work))
+        .flatMap(sender -> sender.failures().stream())
+        .toList();
+  }
+
   /**
    * @param isBackgroundLeader returns true while this process sends the changes
    */

@@ -71,6 +71,10 @@ public final class ChangeSender implements Worker.Owner, AutoCloseable {
         .register(meters);
   }
 
+  String work() {
+    return rounds.name();
+  }
+
   void setLeader(BooleanSupplier leads) {
     isBackgroundLeader = leads;
   }

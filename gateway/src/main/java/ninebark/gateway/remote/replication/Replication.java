@@ -52,6 +52,9 @@ import org.slf4j.LoggerFactory;
 
 /** The consumers that replicate the changes of buckets to other stores. Threads: safe. */
 public final class Replication implements Consumers {
+  /** The name of the sender that serves these consumers. */
+  public static final String WORK = "replication";
+
   private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
   private static final int NOT_FOUND = 404;
   private static final String HEALTH = "/minio/health/live";
@@ -443,7 +446,7 @@ public final class Replication implements Consumers {
    *
    * @throws IOException if objects cannot be replicated to it; the message says why
    */
-  public void test(Bucket bucket, ReplicationTarget target) throws IOException {
+  public static void test(Bucket bucket, ReplicationTarget target) throws IOException {
     try (var connection = new Connection(target)) {
       var client = connection.client.actingFor(bucket.owner());
       var path = "/" + target.bucket();

@@ -3,7 +3,6 @@ package ninebark.gateway.s3.targets;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,8 +33,8 @@ public final class ReplicationTargets {
   private final Index index;
   private final SecretBox secrets;
   private final UnaryOperator<String> kmsKeyNames;
-  private volatile Test test = (_, _) -> {};
-  private volatile ReplicationProgress progress = new ReplicationProgress(Instant.EPOCH, List::of);
+  private final Test test;
+  private final ReplicationProgress progress;
 
   /** Tests a target before it is added. */
   public interface Test {
@@ -51,18 +50,17 @@ public final class ReplicationTargets {
    * @param secrets encrypts the access keys
    * @param kmsKeyNames returns the name of a KMS key in other stores
    */
-  public ReplicationTargets(Index index, SecretBox secrets, UnaryOperator<String> kmsKeyNames) {
+  public ReplicationTargets(
+      Index index,
+      SecretBox secrets,
+      UnaryOperator<String> kmsKeyNames,
+      Test test,
+      ReplicationProgress progress) {
     this.kmsKeyNames = kmsKeyNames;
     this.index = index;
     this.secrets = secrets;
-  }
-
-  public void setTest(Test added) {
-    test = added;
-  }
-
-  public void setProgress(ReplicationProgress made) {
-    progress = made;
+    this.test = test;
+    this.progress = progress;
   }
 
   /** Returns what this process has replicated. */

@@ -79,11 +79,22 @@ public final class MinioApi {
   private final SignatureVerifier verifier;
   private final Map<String, Endpoint> endpoints;
 
-  private volatile Optional<StoreReport> report = Optional.empty();
-  private volatile Optional<Supplier<String>> publicMetrics = Optional.empty();
-  private volatile Optional<TierAdmin> tiers = Optional.empty();
+  private volatile Optional<StartedStore> started = Optional.empty();
   private final TierEndpoints tierEndpoints =
-      new TierEndpoints(() -> tiers.orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception));
+      new TierEndpoints(
+          () ->
+              started
+                  .flatMap(StartedStore::tiers)
+                  .orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception));
+
+  /**
+   * The parts of the store that need a running gateway, and so are built after this API.
+   *
+   * @param publicMetrics returns the metrics in Prometheus' text format, if every client may read
+   *     them at MinIO's paths
+   */
+  public record StartedStore(
+      StoreReport report, Optional<TierAdmin> tiers, Optional<Supplier<String>> publicMetrics) {}
 
   public MinioApi(
       Identities identities,
@@ -100,27 +111,18 @@ public final class MinioApi {
     PolicyEndpoints.addTo(all);
     tierEndpoints.addTo(all);
     new ReplicationEndpoints(index, targets, settings).addTo(all);
-    new StoreEndpoints(index, () -> report.orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception))
+    new StoreEndpoints(index, () -> report().orElseThrow(S3Error.SERVICE_UNAVAILABLE::exception))
         .addTo(all);
     this.endpoints = Map.copyOf(all);
   }
 
-  /** Sets the source of the store's state. Without it, the health addresses report "not ready". */
-  public void setReport(StoreReport source) {
-    report = Optional.of(source);
+  /** Ends the start of the store, during which the health addresses report "not ready". */
+  public void completeStart(StartedStore store) {
+    started = Optional.of(store);
   }
 
-  /**
-   * Serves metrics at MinIO's paths, to every client.
-   *
-   * @param source returns them in Prometheus' text format
-   */
-  public void publishMetrics(Supplier<String> source) {
-    publicMetrics = Optional.of(source);
-  }
-
-  public void setTiers(TierAdmin admin) {
-    tiers = Optional.of(admin);
+  private Optional<StoreReport> report() {
+    return started.map(StartedStore::report);
   }
 
   /**
@@ -160,9 +162,9 @@ public final class MinioApi {
 
     int status =
         switch (name) {
-          case "live" -> report.isPresent() ? 200 : 503;
+          case "live" -> started.isPresent() ? 200 : 503;
           case "ready", "cluster", "cluster/read" ->
-              report.filter(store -> store.notReadyReasons().isEmpty()).isPresent() ? 200 : 503;
+              report().filter(store -> store.notReadyReasons().isEmpty()).isPresent() ? 200 : 503;
           default -> 404;
         };
     return S3Response.of(status, Headers.EMPTY);
@@ -170,11 +172,13 @@ public final class MinioApi {
 
   private S3Response metrics() {
     var source =
-        publicMetrics.orElseThrow(
-            () ->
-                S3Error.ACCESS_DENIED.because(
-                    "Metrics are at /metrics of the admin address, with a token. To serve them here"
-                        + " without one, set MINIO_PROMETHEUS_AUTH_TYPE=public."));
+        started
+            .flatMap(StartedStore::publicMetrics)
+            .orElseThrow(
+                () ->
+                    S3Error.ACCESS_DENIED.because(
+                        "Metrics are at /metrics of the admin address, with a token. To serve them here"
+                            + " without one, set MINIO_PROMETHEUS_AUTH_TYPE=public."));
     return new S3Response(
         200,
         Headers.builder().add("content-type", "text/plain; version=0.0.4; charset=utf-8").build(),

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
+import java.time.Instant;
+import java.util.List;
 import ninebark.gateway.access.identities.SecretBox;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketName;
@@ -18,7 +20,12 @@ class ReplicationTargetsTest {
   private final RacingIndex racing = new RacingIndex(index);
 
   private static ReplicationTargets targets(Index connection) {
-    return new ReplicationTargets(connection, new SecretBox(new byte[32]), name -> name);
+    return new ReplicationTargets(
+        connection,
+        new SecretBox(new byte[32]),
+        name -> name,
+        (_, _) -> {},
+        new ReplicationProgress(Instant.EPOCH, List::of));
   }
 
   private static ReplicationTarget target(String bucket) {
