@@ -164,6 +164,7 @@ public final class BackendProcess implements ServerProcess {
   @Override
   public void close() {
     backend.ifPresent(MemberBackend::resign);
+    backend.ifPresent(MemberBackend::beginClosing);
     inputs.resources().close();
   }
 }

@@ -57,6 +57,9 @@ final class MemberBackend implements Backend {
 
   private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
 
+  /** A majority that runs has elected a leader after this time. */
+  private static final Duration ELECTION_TIME = Duration.ofSeconds(5);
+
   /** With fewer replicas, the index has fewer copies than on a single server. */
   private static final int ENOUGH_REPLICAS = 3;
 
@@ -229,6 +232,12 @@ final class MemberBackend implements Backend {
   /** Lets other machines lead the index, because this machine stops. */
   void resign() {
     replica.ifPresent(own -> own.resign(HANDOVER_TIMEOUT));
+  }
+
+  /** Keeps the rest of the stop short if the other machines stop too. */
+  void beginClosing() {
+    replica.ifPresent(
+        own -> Thread.startVirtualThread(() -> own.refuseRequestsWithoutLeader(ELECTION_TIME)));
   }
 
   synchronized void follow(ClusterMap map) {

@@ -235,6 +235,7 @@ public final class Store implements ServerProcess {
   public void close() {
     if (data.cluster().isPresent() && !admin.readiness.isStopping()) {
       withdraw();
+      data.cluster().get().beginClosing();
     }
     resources.close();
   }

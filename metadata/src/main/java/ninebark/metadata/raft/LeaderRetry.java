@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import ninebark.metadata.Query;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.storagenode.failure.Failures;
@@ -17,12 +18,17 @@ final class LeaderRetry {
   private LeaderRetry() {}
 
   static <R> R until(long deadlineNanos, Query<R> query, QueryBatcher leader) throws IOException {
+    return until(() -> System.nanoTime() - deadlineNanos > 0, query, leader);
+  }
+
+  static <R> R until(BooleanSupplier givesUp, Query<R> query, QueryBatcher leader)
+      throws IOException {
     while (true) {
       Response<R> response;
       try {
         response = leader.query(query);
       } catch (IOException failure) {
-        if (System.nanoTime() - deadlineNanos > 0) {
+        if (givesUp.getAsBoolean()) {
           throw new IOException(
               "the index did not respond: " + Failures.describe(failure), failure);
         }

@@ -80,6 +80,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private volatile boolean isTrusted;
 
   private volatile boolean closed;
+  private volatile boolean refusesRequests;
 
   private RaftIndex(
       ReplicaOptions options,
@@ -401,7 +402,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   @Override
   public <R> R query(Query<R> query) throws IOException {
-    if (closed) {
+    if (closed || refusesRequests) {
       throw new IOException("the index is closed");
     }
     long start = System.nanoTime();
@@ -426,7 +427,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         // Another replica may lead now.
       }
     }
-    return LeaderRetry.until(deadline, query, member.peers().queries());
+    return LeaderRetry.until(
+        () -> refusesRequests || System.nanoTime() - deadline > 0, query, member.peers().queries());
   }
 
   private interface Read<T> {
@@ -652,6 +654,19 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
         LOG.debug("cannot hand the index over to {}", id, failure);
       }
     }
+  }
+
+  /**
+   * Fails the waiting and all further requests of this process. The replica still follows and
+   * votes.
+   */
+  void refuseRequests() {
+    refusesRequests = true;
+    batcher.close(Duration.ZERO);
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   HealthMonitor health() {

@@ -10,6 +10,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -501,6 +502,28 @@ public final class SelfRepairingIndex implements PartitionClient, IndexSnapshots
     try {
       for (var each : handOvers) {
         var _ = each.join(deadline.left());
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Watches the stop of this server, and returns when the index is closed. If the index has no
+   * leader for this long, all requests fail at once. Otherwise each worker of the last machine of a
+   * cluster would wait for its own timeout.
+   */
+  public void refuseRequestsWithoutLeader(Duration patience) {
+    try {
+      while (!replica.isClosed()) {
+        // This query also waits while other requests keep the index from being closed.
+        var probe = new FutureTask<>(() -> query(new Query.ReadClock()));
+        if (!Thread.startVirtualThread(probe).join(patience) && !replica.isClosed()) {
+          replica.refuseRequests();
+          replica.dataPartitions().forEach(RaftIndex::refuseRequests);
+          return;
+        }
+        Thread.sleep(patience.dividedBy(10));
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

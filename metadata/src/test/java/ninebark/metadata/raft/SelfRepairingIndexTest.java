@@ -12,6 +12,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import ninebark.metadata.Command;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -290,6 +291,21 @@ class SelfRepairingIndexTest {
       }
       group.commonHash();
       assertThat(group.panics).isEmpty();
+    }
+  }
+
+  @Test
+  void the_requests_of_a_stopping_replica_do_not_wait_for_a_majority_that_is_gone()
+      throws Exception {
+    try (var group = new TestGroup(folder, 3, SMALL);
+        var alone =
+            open(
+                group.folderOf("r1"),
+                new ReplicaMembership.InitialMember(group.group, "r1", TestGroup.PLAINTEXT))) {
+      alone.refuseRequestsWithoutLeader(Duration.ofMillis(200));
+      assertThatThrownBy(() -> alone.query(new Query.ReadClock())).hasMessageContaining("closed");
+      assertThatThrownBy(() -> alone.submit(new Command.AcquireLease(UUID.randomUUID(), 0)))
+          .hasMessageContaining("closed");
     }
   }
 }
