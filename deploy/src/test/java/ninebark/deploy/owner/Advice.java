@@ -1,5 +1,6 @@
 package ninebark.deploy.owner;
 
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -84,7 +85,8 @@ record Advice(Rack rack, Changes changes, Contents contents) {
   }
 
   private void copyRootKey() throws Exception {
-    new StoreParts(rack.gateway().store()).rootKey().backUp(rack.newPath("key"));
+    Files.deleteIfExists(rack.keyCopy());
+    new StoreParts(rack.gateway().store()).rootKey().backUp(rack.keyCopy());
   }
 
   /**

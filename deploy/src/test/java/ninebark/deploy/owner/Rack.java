@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import ninebark.deploy.CommandOutput;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.fixture.Waiting;
 import tools.jackson.databind.json.JsonMapper;
@@ -104,8 +108,26 @@ final class Rack {
     return Files.writeString(folder.resolve(computer.name + ".yaml"), computer.configuration());
   }
 
-  void recoverIndex() throws IOException {
-    CommandOutput.recover("index", "--config=" + configFile(computers.getFirst()));
+  /**
+   * Runs the command that the status has announced, with the copy of the root key if that is asked
+   * for.
+   */
+  void recoverIndex() throws Exception {
+    var config = configFile(computers.getFirst());
+    try {
+      DiskFolders.open(ConfigFile.read(config)).close();
+    } catch (IOException refusal) {
+      var missing =
+          Pattern.compile("(\\S+root\\.key) is missing").matcher(Failures.describe(refusal));
+      if (missing.find() && Files.exists(keyCopy())) {
+        Files.copy(keyCopy(), Path.of(missing.group(1)));
+      }
+    }
+    CommandOutput.recover("index", "--config=" + config);
+  }
+
+  Path keyCopy() {
+    return folder.resolve("saved.key");
   }
 
   Volume oldestDrive(Computer computer) {

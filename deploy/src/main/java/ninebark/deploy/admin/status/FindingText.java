@@ -320,7 +320,7 @@ enum FindingText {
   START_NEEDS_RECOVERY(
       Level.OK,
       "after the failure of {2 drives}, including the drive with the data folder, no data is lost, but the server does not start by itself",
-      "in that case, run 'ninebark recover index'; to avoid it, keep the data folder on a drive of its own"),
+      "in that case, run 'ninebark recover index', which asks for your copy of the root key if fewer than half of the drives are left; to avoid it, keep the data folder on a drive of its own"),
   CERTIFICATE_EXPIRED(
       Level.CRITICAL,
       "the TLS certificate has expired: clients refuse to connect",

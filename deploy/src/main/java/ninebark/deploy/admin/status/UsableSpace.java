@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskState;
@@ -38,7 +39,7 @@ final class UsableSpace {
     }
   }
 
-  /** The disks that are online. An offline one is expected to return with enough room. */
+  /** The disks that are online. The shards of an offline disk go to its handoff disk. */
   private final Map<DiskId, Space> disks = new HashMap<>();
 
   private UsableSpace(StatusSnapshot snapshot) {
@@ -84,11 +85,18 @@ final class UsableSpace {
   }
 
   private Stream<Space> spaces(PlacementGroup group) {
-    return group.disks().stream().filter(disks::containsKey).map(disks::get);
+    return IntStream.range(0, group.disks().size())
+        .mapToObj(
+            shard -> {
+              var own = group.disks().get(shard);
+              return disks.containsKey(own) ? own : group.handoffDisk(shard).orElse(own);
+            })
+        .filter(disks::containsKey)
+        .map(disks::get);
   }
 
   private long room(PlacementGroup group) {
-    return spaces(group).mapToLong(space -> space.freeBytes).min().orElse(0);
+    return spaces(group).mapToLong(space -> Math.max(0, space.freeBytes)).min().orElse(0);
   }
 
   /** Uploads choose by the shards on a disk, whatever else takes its space. */

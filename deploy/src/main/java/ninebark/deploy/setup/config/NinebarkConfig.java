@@ -145,11 +145,7 @@ public record NinebarkConfig(
     if (disks.stream().map(Path::toAbsolutePath).distinct().count() < disks.size()) {
       throw new IllegalArgumentException("disks: found a folder twice");
     }
-    if (disks.size() == 1) {
-      throw new IllegalArgumentException(
-          "disks: found one folder, expected several; for a single drive, name a folder on it in"
-              + " 'data'");
-    }
+
     tls = List.copyOf(tls);
   }
 

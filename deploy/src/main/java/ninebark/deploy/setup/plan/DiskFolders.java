@@ -126,6 +126,12 @@ public final class DiskFolders {
    * @throws ConfigException if a new disk is missing or not empty
    */
   public static DataFolder open(NinebarkConfig config) throws IOException, ConfigException {
+    // A member can be drained down to one drive, because the other shards are on other machines.
+    if (config.disks().size() == 1 && !hasMembership(config)) {
+      refuse(
+          List.of(
+              "disks: found one folder, expected several; for a single drive, name a folder on it in 'data'"));
+    }
     var identities = identities(config);
     var root = usableRoot(config, identities.keySet());
     boolean isNew = Files.notExists(root.resolve("FORMAT"));

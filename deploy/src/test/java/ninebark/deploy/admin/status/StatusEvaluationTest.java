@@ -1022,6 +1022,8 @@ class StatusEvaluationTest {
     is(0, DiskState.UP, 80);
     is(1, DiskState.OFFLINE, 100);
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 20);
+    handoffDisks.put(1, places.getFirst().disk());
+    assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isEqualTo(6 * 10);
     is(0, DiskState.FULL, 99);
     assertThat(UsableSpace.of(evaluated().snapshot(), kind)).isZero();
   }
