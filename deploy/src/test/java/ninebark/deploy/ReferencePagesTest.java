@@ -14,6 +14,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ninebark.deploy.fixture.MetricsPage;
+import ninebark.deploy.releases.ReleaseSample;
 import ninebark.deploy.setup.config.ConfigFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.deploy.ClientTools;
 import ninebark.deploy.admin.cluster.FreePorts;
+import ninebark.deploy.fixture.ClientTools;
 
 /** A process that receives notifications, and keeps them if it is killed. Threads: one. */
 public abstract class Broker {

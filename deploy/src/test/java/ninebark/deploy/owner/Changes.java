@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import ninebark.deploy.CommandOutput;
+import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.plan.DiskFolders;

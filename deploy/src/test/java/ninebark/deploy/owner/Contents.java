@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
-import ninebark.deploy.Bodies;
+import ninebark.deploy.fixture.Bodies;
 import ninebark.storagenode.fixture.Waiting;
 
 /** The objects that the store has acknowledged, and the client that writes and verifies them. */

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.deploy.Mounts;
+import ninebark.deploy.fixture.Mounts;
 import ninebark.deploy.simulation.SimulationAgent;
 import ninebark.deploy.simulation.SimulationProcess;
 import ninebark.storagenode.fixture.JvmOptions;

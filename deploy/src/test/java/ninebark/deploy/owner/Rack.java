@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
-import ninebark.deploy.CommandOutput;
+import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.storagenode.failure.Failures;

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.UUID;
-import ninebark.deploy.TestStore;
+import ninebark.deploy.fixture.TestStore;
 import ninebark.deploy.setup.config.ConfigFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,2 @@
+/** Tests of backups, and of restores from them. */
+package ninebark.deploy.backup;

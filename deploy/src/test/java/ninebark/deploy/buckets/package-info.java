@@ -1,0 +1,2 @@
+/** Tests of the notifications, quotas and history of buckets. */
+package ninebark.deploy.buckets;

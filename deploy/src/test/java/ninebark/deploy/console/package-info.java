@@ -1,0 +1,2 @@
+/** Tests of the web console in a real browser. */
+package ninebark.deploy.console;

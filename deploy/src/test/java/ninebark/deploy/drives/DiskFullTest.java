@@ -1,0 +1,125 @@
+package ninebark.deploy.drives;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import ninebark.deploy.fixture.Await;
+import ninebark.deploy.fixture.Bodies;
+import ninebark.deploy.fixture.TestStore;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** Fills all disks of a store. */
+@Tag("gate")
+class DiskFullTest {
+  private static final int BYTES = 4 << 20;
+
+  /** Far less than the 15 minutes for which deleted data stays while there is space. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+
+  @Test
+  void a_full_store_refuses_writes_serves_reads_and_accepts_writes_after_deletes()
+      throws Exception {
+    var config =
+        """
+        disk:
+          capacity-bytes: 16 MiB
+          reserve-bytes: 8 MiB
+        garbage-collection:
+          grace: 0 s
+        """;
+    try (var store = TestStore.start(folder.resolve("data"), config);
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("full"));
+      int stored = 0;
+      var refusal = put(s3, stored);
+      while (refusal == 0 && stored < 200) {
+        stored++;
+        refusal = put(s3, stored);
+      }
+      assertThat(refusal).describedAs("status of the first refused write").isIn(503, 507);
+      assertThat(stored).describedAs("objects stored until then").isGreaterThan(10);
+      for (int i = 0; i < stored; i++) {
+        assertThat(read(s3, i)).describedAs("object " + i).isEqualTo(Bodies.of(i, BYTES));
+      }
+      int refused = stored;
+      assertThat(s3.listObjectsV2(r -> r.bucket("full")).contents())
+          .describedAs("objects, without the refused object " + refused)
+          .hasSize(stored);
+      for (int i = 0; i < stored; i++) {
+        var key = "k" + i;
+        s3.deleteObject(r -> r.bucket("full").key(key));
+      }
+      assertThat(put(s3, 1000)).describedAs("status of the first write after the deletes").isZero();
+      assertThat(read(s3, 1000)).isEqualTo(Bodies.of(1000, BYTES));
+    }
+  }
+
+  @Test
+  void overwriting_the_same_objects_never_fills_the_disks() throws Exception {
+    var disks = IntStream.range(0, 4).mapToObj(i -> folder.resolve("disk-" + i)).toList();
+    for (var disk : disks) {
+      Files.createDirectory(disk);
+    }
+    var config =
+        """
+        disks: %s
+        disk:
+          capacity-bytes: 56 MiB
+          reserve-bytes: 8 MiB
+        """
+            .formatted(disks);
+    try (var store = TestStore.start(folder.resolve("data"), config);
+        var s3 = store.client()) {
+      s3.createBucket(r -> r.bucket("full"));
+      int written = 0;
+      // 96 MiB of objects fit on the disks. A download that begins in the middle must not fail.
+      for (; written < 30; written++) {
+        putWhenThereIsSpace(s3, written % 3);
+      }
+      putWhenThereIsSpace(s3, 7);
+      try (var download = s3.getObject(r -> r.bucket("full").key("k7"))) {
+        s3.deleteObject(r -> r.bucket("full").key("k7"));
+        for (; written < 40; written++) {
+          putWhenThereIsSpace(s3, written % 3);
+        }
+        assertThat(download.readAllBytes()).isEqualTo(Bodies.of(7, BYTES));
+      }
+      for (; written < 70; written++) {
+        putWhenThereIsSpace(s3, written % 3);
+      }
+      for (int i = 0; i < 3; i++) {
+        assertThat(read(s3, i)).isEqualTo(Bodies.of(i, BYTES));
+      }
+    }
+  }
+
+  /** Retries a refused write: a busy machine may write faster than it frees. */
+  private static void putWhenThereIsSpace(S3Client s3, int number) throws Exception {
+    Await.await(TIMEOUT, () -> put(s3, number) == 0);
+  }
+
+  /** Returns the status of the error response, or 0 if the object was stored. */
+  private static int put(S3Client s3, int number) {
+    try {
+      s3.putObject(
+          r -> r.bucket("full").key("k" + number), RequestBody.fromBytes(Bodies.of(number, BYTES)));
+      return 0;
+    } catch (S3Exception refused) {
+      return refused.statusCode();
+    }
+  }
+
+  private static byte[] read(S3Client s3, int number) {
+    return s3.getObjectAsBytes(r -> r.bucket("full").key("k" + number)).asByteArray();
+  }
+}

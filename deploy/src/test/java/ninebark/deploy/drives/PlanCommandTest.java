@@ -1,0 +1,247 @@
+package ninebark.deploy.drives;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ninebark.deploy.TopCommands;
+import ninebark.deploy.admin.sizing.Installation;
+import ninebark.deploy.admin.sizing.Plan;
+import ninebark.deploy.admin.sizing.PlanCommand;
+import ninebark.deploy.admin.sizing.PlanText;
+import ninebark.deploy.setup.config.ConfigFile;
+import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.storagenode.file.DeviceClass;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("gate")
+class PlanCommandTest {
+  private static final Path PAGE = Path.of("docs/start/SIZING.md");
+  private static final String WRITE = "./ninebark test PlanCommandTest -Dninebark.reference=write";
+  private static final Pattern EXAMPLE =
+      Pattern.compile("(?s)```\n\\$ ninebark (plan .*?)\n.*?```");
+  private static final String EIGHT_DRIVES = "plan --drives 8 --drive-size 20TB ";
+  private static final long MB_PER_SECOND = 86_400_000_000L;
+
+  /** Returns the output and the exit code of a command line, with each paragraph in one line. */
+  private static String run(String line) {
+    return output(line, true).replaceAll("\\s+", " ");
+  }
+
+  private static String output(String line, boolean withExitCode) {
+    var text = new StringWriter();
+    var writer = new PrintWriter(text);
+    int exitCode =
+        TopCommands.line(List.of(PlanCommand.class))
+            .setOut(writer)
+            .setErr(writer)
+            .execute(line.split(" ", -1));
+    return text + (withExitCode ? "exit " + exitCode : "");
+  }
+
+  @Test
+  void the_page_on_sizing_shows_what_its_commands_print() throws IOException {
+    var page = Files.readString(PAGE);
+    assertThat(EXAMPLE.matcher(page).results()).hasSizeGreaterThanOrEqualTo(3);
+    var expected =
+        EXAMPLE
+            .matcher(page)
+            .replaceAll(
+                example ->
+                    Matcher.quoteReplacement(
+                        "```\n$ ninebark %s\n%s```"
+                            .formatted(example.group(1), output(example.group(1), false))));
+    if (System.getProperty("ninebark.reference", "").equals("write")) {
+      Files.writeString(PAGE, expected);
+    }
+    assertThat(PAGE).as("SIZING.md is out of date; run: %s", WRITE).hasContent(expected);
+  }
+
+  /** The costs are those that {@code CostGrowthTest} compares with the counts of a real store. */
+  @Test
+  void with_eight_full_drives_every_pass_fits_its_interval_beside_the_load_of_the_page_on_sizing()
+      throws Exception {
+    var example =
+        EXAMPLE
+            .matcher(Files.readString(PAGE))
+            .results()
+            .map(found -> found.group(1))
+            .filter(line -> line.startsWith(EIGHT_DRIVES + "--objects 200M"))
+            .findFirst()
+            .orElseThrow();
+
+    assertThat(run(example))
+        .contains("RS(5,3)", "after a day RS(4,4)", "the drives are 80 % full")
+        .endsWith("Everything fits. exit 0");
+  }
+
+  @Test
+  void eight_full_drives_re_encode_large_uploads_of_50_megabytes_a_second_around_the_clock()
+      throws Exception {
+    var store =
+        new Installation(
+            1,
+            1,
+            8,
+            20_000_000_000_000L,
+            DeviceClass.HDD,
+            10e9,
+            4_000_000,
+            OptionalLong.empty(),
+            50 * MB_PER_SECOND,
+            0,
+            0);
+
+    var plan = new Plan(store, NinebarkConfig.DEFAULT);
+
+    assertThat(plan.passes()).allMatch(Plan.Pass::fits);
+    assertThat(plan.busyShare()).isLessThan(0.8);
+  }
+
+  @Test
+  void what_does_not_fit_gets_a_warning_and_the_exit_code_1() {
+    assertThat(run(EIGHT_DRIVES + "--objects 200M --uploads-per-day 4TB"))
+        .contains(
+            "of the drives' time", "The work 're-encoding' is due every 24 h", "would have fewer")
+        .endsWith("exit 1");
+    assertThat(run(EIGHT_DRIVES + "--objects 2G --data 10TB --uploads-per-day 0"))
+        .contains("each SSD of the index needs another 10 TB");
+    assertThat(run(EIGHT_DRIVES + "--objects 1M --data 0.1PB --uploads-per-day 0"))
+        .contains("The data fills the drives to 125 %");
+  }
+
+  @Test
+  void a_slow_link_of_the_machines_or_of_the_zones_slows_re_encoding_and_rebuilds()
+      throws Exception {
+    var fast = plan(3, 8, 10e9, Double.POSITIVE_INFINITY, 50, 2_000_000);
+
+    for (var slow :
+        List.of(
+            plan(3, 8, 0.5e9, Double.POSITIVE_INFINITY, 50, 2_000_000),
+            plan(3, 8, 10e9, 0.3e9, 50, 2_000_000))) {
+      assertThat(slow.reencoding().fits()).isFalse();
+      assertThat(slow.rebuildSeconds()).isGreaterThan(2 * fast.rebuildSeconds());
+      assertThat(new PlanText(slow).warnings()).anyMatch(warning -> warning.contains("'s link"));
+    }
+    assertThat(fast.passes()).allMatch(Plan.Pass::fits);
+  }
+
+  /**
+   * Returns a store with drives of 20 TB and 18 million objects for each, whose data expires by
+   * age.
+   */
+  private static Plan plan(
+      int nodes, int drives, double link, double azLink, long megabytesPerSecond, long uploadBytes)
+      throws Exception {
+    return new Plan(
+        new Installation(
+            nodes,
+            Math.min(3, nodes),
+            drives,
+            20_000_000_000_000L,
+            DeviceClass.HDD,
+            link,
+            azLink,
+            18_500_000L * nodes * drives,
+            OptionalLong.empty(),
+            megabytesPerSecond * MB_PER_SECOND,
+            0,
+            0,
+            OptionalLong.of(uploadBytes)),
+        NinebarkConfig.DEFAULT);
+  }
+
+  /** These are the sizes of objects that the page on sizing states. */
+  @ParameterizedTest
+  @CsvSource({"1, 8, 50", "3, 8, 120", "9, 12, 500"})
+  void uploads_around_the_clock_fit_from_1500_kilobytes_on_and_leave_a_fifth_free_from_3_megabytes(
+      int nodes, int drives, long megabytesPerSecond) throws Exception {
+    var small = plan(nodes, drives, 10e9, Double.POSITIVE_INFINITY, megabytesPerSecond, 400_000);
+    var enough = plan(nodes, drives, 10e9, Double.POSITIVE_INFINITY, megabytesPerSecond, 1_500_000);
+    var large = plan(nodes, drives, 10e9, Double.POSITIVE_INFINITY, megabytesPerSecond, 3_000_000);
+
+    assertThat(small.busyShare()).isGreaterThan(1);
+    assertThat(enough.passes()).allMatch(Plan.Pass::fits);
+    assertThat(enough.busyShare()).isLessThan(1);
+    assertThat(large.busyShare()).isLessThan(0.8);
+  }
+
+  @Test
+  void the_configuration_decides_codes_and_intervals(@TempDir Path folder) throws IOException {
+    var config =
+        Files.writeString(
+            folder.resolve("c.yaml"),
+            "scrub: {hdd-interval: 1 d}\nclasses: {STANDARD: {scheme: 'RS(6,2)'}}");
+
+    assertThat(run(EIGHT_DRIVES + "--objects 9M --uploads-per-day 0 --config " + config))
+        .contains(
+            "RS(6,2)",
+            "usable space 96 TB",
+            "'scrub' is due every 24 h",
+            "below its goal of 11 nines");
+  }
+
+  @Test
+  void drives_that_sleep_have_fewer_nines_because_their_failure_is_noticed_later(
+      @TempDir Path folder) throws Exception {
+    var store =
+        new Installation(
+            1,
+            1,
+            8,
+            20_000_000_000_000L,
+            DeviceClass.HDD,
+            10e9,
+            4_000_000,
+            OptionalLong.empty(),
+            0,
+            0,
+            0);
+    var config = Files.writeString(folder.resolve("c.yaml"), "disk: {sleep: true}");
+
+    double awake = new Plan(store, NinebarkConfig.DEFAULT).durability().nines().value();
+    double asleep = new Plan(store, ConfigFile.read(config)).durability().nines().value();
+
+    assertThat(asleep).isLessThan(awake - 1);
+  }
+
+  @Test
+  void impossible_inputs_are_refused_with_the_reason() {
+    assertThat(run(EIGHT_DRIVES + "--objects many --uploads-per-day 0"))
+        .contains("found 'many', expected a number")
+        .endsWith("exit 2");
+    assertThat(run("plan --drives 8 --drive-size 20 --objects 1M --uploads-per-day 0"))
+        .contains("expected a size with its unit");
+    assertThat(run(EIGHT_DRIVES + "--objects 1M --uploads-per-day 200"))
+        .contains("--uploads-per-day: found 200 bytes")
+        .endsWith("exit 2");
+    assertThat(run("plan --drives 1 --drive-size 4TB --objects 1M --uploads-per-day 1GB"))
+        .contains("no code survives the loss of the only drive");
+    assertThat(run(EIGHT_DRIVES + "--azs 2 --objects 1M --uploads-per-day 0"))
+        .contains("--azs: found 2, expected 1 to 1");
+    assertThat(run(EIGHT_DRIVES + "--nodes 2 --azs 1 --objects 1M --uploads-per-day 0"))
+        .contains("is not possible with these disks")
+        .doesNotContain("Exception");
+  }
+
+  @Test
+  void drives_of_different_sizes_get_a_code_that_the_smallest_does_not_limit() {
+    var command =
+        "plan --objects 1M --uploads-per-day 1GB --drive-size 2TB,4TB,4TB,8TB,12TB,20TB --drives ";
+    assertThat(run(command + 6))
+        .contains("of which 25 TB cannot be used")
+        .contains("RS(2,3) survives any 3 drives of 6");
+    assertThat(run(command + 5)).contains("found 6 sizes").endsWith("exit 2");
+  }
+}

@@ -1,0 +1,2 @@
+/** Tests of drives that are planned, added, filled, replaced and removed. */
+package ninebark.deploy.drives;

@@ -1,0 +1,2 @@
+/** Tests with many objects, many clients or little memory. */
+package ninebark.deploy.load;

@@ -1,0 +1,2 @@
+/** Tests of metrics, alerts, traces and explanations. */
+package ninebark.deploy.monitoring;

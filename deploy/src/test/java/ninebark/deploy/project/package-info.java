@@ -1,0 +1,2 @@
+/** Checks of the project's own sources, documents and test runner. */
+package ninebark.deploy.project;

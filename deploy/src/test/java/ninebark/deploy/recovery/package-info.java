@@ -1,0 +1,2 @@
+/** Tests in which the index is lost or reverted. */
+package ninebark.deploy.recovery;

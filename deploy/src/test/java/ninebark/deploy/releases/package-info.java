@@ -1,0 +1,2 @@
+/** Tests that this build reads what earlier releases have written. */
+package ninebark.deploy.releases;

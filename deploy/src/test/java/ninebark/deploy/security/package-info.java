@@ -1,0 +1,2 @@
+/** Tests of users, keys, encryption and the audit log. */
+package ninebark.deploy.security;

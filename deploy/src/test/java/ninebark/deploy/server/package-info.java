@@ -1,0 +1,2 @@
+/** Tests of the start and the configuration of a server. */
+package ninebark.deploy.server;
