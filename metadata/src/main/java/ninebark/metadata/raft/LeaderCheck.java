@@ -43,7 +43,14 @@ final class LeaderCheck {
   LeaderCheck(
       RaftServer.Division division, ReplicaConnections connections, Optional<Settings> settings) {
     this.division = division;
-    this.terms = new MajorityPoll(division, connections, Kind.TERM);
+    // A candidate whose drive hangs has a later term, but never asks for votes. It must have no
+    // veto.
+    this.terms =
+        new MajorityPoll(
+            division,
+            connections,
+            Kind.TERM,
+            response -> termOf(response) <= division.getInfo().getCurrentTerm());
     this.settings = settings;
   }
 
@@ -53,6 +60,10 @@ final class LeaderCheck {
         .putLong(division.getInfo().getCurrentTerm())
         .putLong(settings.map(SettingsLog::newestChange).orElse(0L))
         .array();
+  }
+
+  private static long termOf(byte[] response) {
+    return ByteBuffer.wrap(response).getLong();
   }
 
   /** A leadership that is being confirmed. */
@@ -90,7 +101,7 @@ final class LeaderCheck {
     long await() throws IOException {
       try {
         for (var response : confirmation.get().messages()) {
-          if (ByteBuffer.wrap(response).getLong() > term) {
+          if (termOf(response) > term) {
             throw new NotLeaderException("another replica knows a later leader");
           }
         }

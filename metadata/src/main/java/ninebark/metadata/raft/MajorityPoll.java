@@ -32,6 +32,7 @@ final class MajorityPoll {
   private final RaftServer.Division division;
   private final ReplicaConnections connections;
   private final Kind question;
+  private final Predicate<byte[]> agrees;
   private final ReentrantLock lock = new ReentrantLock();
   private CompletableFuture<Responses> next = new CompletableFuture<>();
   private boolean isRequested;
@@ -47,12 +48,24 @@ final class MajorityPoll {
   record Responses(Set<RaftPeerId> majority, List<byte[]> messages) {}
 
   MajorityPoll(RaftServer.Division division, ReplicaConnections connections, Kind question) {
+    this(division, connections, question, _ -> true);
+  }
+
+  /**
+   * @param agrees decides whether a response counts towards the majority
+   */
+  MajorityPoll(
+      RaftServer.Division division,
+      ReplicaConnections connections,
+      Kind question,
+      Predicate<byte[]> agrees) {
     this.division = division;
     this.connections = connections;
     this.question = question;
+    this.agrees = agrees;
   }
 
-  /** Returns responses that are sent after this call. Fails if no majority responds. */
+  /** Returns responses that are sent after this call. Fails if no majority agrees. */
   CompletableFuture<Responses> ask() {
     CompletableFuture<Responses> mine;
     boolean isFirst;
@@ -140,12 +153,13 @@ final class MajorityPoll {
         var _ =
             connections
                 .request(peer.getAddress(), question, new byte[0])
+                .thenApply(response -> agrees.test(response) ? response : null)
                 .whenComplete((response, _) -> add(peer.getId(), response));
       }
     }
 
     /**
-     * @param response null if the replica did not respond; the others may suffice
+     * @param response null if the replica did not respond or agree; the others may suffice
      */
     private void add(RaftPeerId from, byte[] response) {
       boolean isOpen;

@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import ninebark.metadata.folder.ChecksummedText;
 import ninebark.metadata.folder.IndexFolder;
+import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.metadata.ratis.HardState;
+import ninebark.storagenode.fixture.Waiting;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -91,6 +97,44 @@ class RatisSafetyTest {
       Files.delete(meta);
       group.start(id);
       group.commonHash();
+    }
+  }
+
+  /** Such a replica is a candidate whose drive hangs, so it never deposes the leader. */
+  @Test
+  void one_replica_with_a_later_term_does_not_stop_the_reads_but_a_majority_does()
+      throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
+      group.startAll();
+      // It is repeated if an election comes in between.
+      Waiting.await(() -> confirmsRead(group, 1));
+      assertThat(confirmsRead(group, 2)).isFalse();
+    }
+  }
+
+  /** The replicas with the later term respond first. */
+  private static boolean confirmsRead(TestGroup group, int laterCount) throws Exception {
+    var replica = PrivateFields.get(group.replica(group.leader()), "replica");
+    var leader = (RaftServer.Division) PrivateFields.get(replica, "division");
+    var others =
+        new ReplicaConnections() {
+          private int responseCount;
+
+          @Override
+          public CompletableFuture<byte[]> request(String address, Kind kind, byte[] message) {
+            long term = leader.getInfo().getCurrentTerm() + (responseCount++ < laterCount ? 1 : 0);
+            return CompletableFuture.completedFuture(
+                ByteBuffer.allocate(2 * Long.BYTES).putLong(term).array());
+          }
+
+          @Override
+          public void close() {}
+        };
+    try {
+      var _ = new LeaderCheck(leader, others, Optional.empty()).begin().await();
+      return true;
+    } catch (NotLeaderException _) {
+      return false;
     }
   }
 
