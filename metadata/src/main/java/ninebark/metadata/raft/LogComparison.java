@@ -3,6 +3,7 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import ninebark.metadata.raft.LogHistory.Commit;
@@ -11,6 +12,7 @@ import ninebark.metadata.rocks.AppliedPosition;
 import ninebark.metadata.rows.RecordRow;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.record.RecordCodec;
+import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * The request with which a replica compares its log with that of another member.
@@ -36,6 +38,7 @@ record LogComparison(String sender, Optional<Commit> commit, Optional<Long> rece
    * @param leaderTerm present if it led throughout the comparison
    * @param isComplete false if it may lack entries that it has acknowledged
    * @param senderIndex the highest commit index of the sender that it has seen
+   * @param members the addresses of the members that its log names, by their ids
    */
   record Result(
       boolean lacksCommit,
@@ -43,9 +46,14 @@ record LogComparison(String sender, Optional<Commit> commit, Optional<Long> rece
       Optional<Long> leaderTerm,
       boolean isComplete,
       Optional<Long> senderIndex,
-      long term) {
+      long term,
+      Map<String, String> members) {
     byte[] encode() {
       return RESULT.encode(KEY, this);
+    }
+
+    TermIndex end() {
+      return TermIndex.valueOf(last.term(), last.index());
     }
 
     boolean leadsSince(long term) {

@@ -6,13 +6,14 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.raft.CommitFile.Progress;
 import ninebark.metadata.raft.LogComparison.Result;
@@ -322,11 +323,20 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
               term.filter(_ -> term.equals(leaderTerm())),
               isComplete,
               commitIndexOf(request.sender()),
-              replica.getInfo().getCurrentTerm())
+              replica.getInfo().getCurrentTerm(),
+              addresses())
           .encode();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private Map<String, String> addresses() {
+    return replica.getRaftConf().getCurrentPeers().stream()
+        .collect(
+            Collectors.toMap(
+                peer -> peer.getId().toString(),
+                peer -> Objects.requireNonNullElse(peer.getAddress(), "")));
   }
 
   private Optional<Long> leaderTerm() {
@@ -438,19 +448,7 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
   }
 
   private Optional<VoteFloor> findFloor() throws IOException {
-    var others = new HashSet<>(replica.getRaftConf().getCurrentPeers());
-    if (!others.removeIf(peer -> peer.getId().equals(replica.getId()))) {
-      return Optional.empty();
-    }
-    var results = new ArrayList<Result>();
-    for (var other : others) {
-      try {
-        compare(other).ifPresent(results::add);
-      } catch (ServerNotReadyException offline) {
-        LOG.debug("replica {} of the index does not respond", other.getId(), offline);
-      }
-    }
-    var found = VoteFloor.of(others.size() + 1, results);
+    var found = VoteFloor.find(folder.replica(), last(), addresses(), this::compareIfOnline);
     if (found.filter(least -> !least.isCertain()).isPresent()) {
       kept.addEmpty(folder.group());
     }
@@ -458,6 +456,15 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
       hardState.abstain(replica, found.get().term());
     }
     return found;
+  }
+
+  private Optional<Result> compareIfOnline(String id, String address) throws IOException {
+    try {
+      return compare(RaftPeer.newBuilder().setId(id).setAddress(address).build());
+    } catch (ServerNotReadyException offline) {
+      LOG.debug("replica {} of the index does not respond", id, offline);
+      return Optional.empty();
+    }
   }
 
   /** Ends the background work, before the replica is closed. */
