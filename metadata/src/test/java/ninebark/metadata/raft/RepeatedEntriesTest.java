@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import ninebark.metadata.ratis.HostedGroups;
 import ninebark.metadata.rows.EntryFormat;
+import ninebark.storagenode.fixture.Waiting;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -47,6 +49,8 @@ class RepeatedEntriesTest {
   /** Name of Ratis' hook at the start of the thread that writes the log. */
   private static final String LOG_WRITER = "SegmentedRaftLogWorker.runWorker";
 
+  private final CompletableFuture<Boolean> drive = new CompletableFuture<>();
+  private final CompletableFuture<Void> appended = new CompletableFuture<>();
   private TestGroup group;
   private ManagedChannel channel;
 
@@ -54,6 +58,10 @@ class RepeatedEntriesTest {
   void start(@TempDir Path folder) throws Exception {
     group = new TestGroup(folder, 3, IndexLimits.DEFAULT);
     group.start("r1");
+    connect();
+  }
+
+  private void connect() {
     channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", group.group.peer("r1").port())
             .usePlaintext()
@@ -62,6 +70,9 @@ class RepeatedEntriesTest {
 
   @AfterEach
   void stop() throws Exception {
+    drive.complete(true);
+    CodeInjectionForTesting.remove(LOG_WRITER);
+    CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
     channel.shutdownNow();
     group.close();
   }
@@ -79,6 +90,7 @@ class RepeatedEntriesTest {
     private final StreamObserver<AppendEntriesRequestProto> requests;
     private final IndexGroup group;
     private long term = TERM;
+    private long entryTerm = TERM;
     private long committed = -1;
     private long submitter;
     private final CompletableFuture<Throwable> refusal = new CompletableFuture<>();
@@ -105,7 +117,7 @@ class RepeatedEntriesTest {
     private LogEntryProto entry(long index) {
       var envelope = new EntryFormat.Envelope(new UUID(submitter, index), 1, 0, 0);
       return LogEntryProto.newBuilder()
-          .setTerm(TERM)
+          .setTerm(entryTerm)
           .setIndex(index)
           .setStateMachineLogEntry(
               StateMachineLogEntryProto.newBuilder()
@@ -206,34 +218,54 @@ class RepeatedEntriesTest {
     assertThat(group.replica("r1").peers()).hasSize(3);
   }
 
-  @Test
-  void a_refused_snapshot_does_not_let_a_resent_entry_overtake_its_sync() throws Exception {
+  /** Restarts r1 with a log that writes nothing until the drive is released. */
+  private void holdDrive() throws Exception {
     group.stop("r1");
-    var drive = new CompletableFuture<Boolean>();
-    var appended = new CompletableFuture<Void>();
     CodeInjectionForTesting.put(LOG_WRITER, (_, _, _) -> drive.join());
     CodeInjectionForTesting.put(MembersTest.ENTRIES_APPENDED, (_, _, _) -> appended.complete(null));
-    try {
-      group.start("r1");
-      var first = new Stream(channel, group.group);
-      var second = new Stream(channel, group.group);
-      first.term++;
-      second.term++;
-      first.send(-1, 0);
-      appended.get(1, TimeUnit.MINUTES);
-      sendChunkOfDeposedLeader();
+    group.start("r1");
+    channel.shutdownNow();
+    connect();
+  }
 
-      second.send(-1, 0);
+  @Test
+  void a_refused_snapshot_does_not_let_a_resent_entry_overtake_its_sync() throws Exception {
+    holdDrive();
+    var first = new Stream(channel, group.group);
+    var second = new Stream(channel, group.group);
+    first.term++;
+    second.term++;
+    first.send(-1, 0);
+    appended.get(1, TimeUnit.MINUTES);
 
-      // A slow machine can only miss a fault.
-      assertThat(second.replies.poll(2, TimeUnit.SECONDS)).isNull();
-      drive.complete(true);
-      assertThat(second.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
-    } finally {
-      drive.complete(true);
-      CodeInjectionForTesting.remove(LOG_WRITER);
-      CodeInjectionForTesting.remove(MembersTest.ENTRIES_APPENDED);
-    }
+    sendChunkOfDeposedLeader();
+    second.send(-1, 0);
+
+    // A slow machine can only miss a fault.
+    assertThat(second.replies.poll(2, TimeUnit.SECONDS)).isNull();
+    drive.complete(true);
+    assertThat(second.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void a_replica_does_not_stand_until_its_replacing_entries_are_synced() throws Exception {
+    var deposed = new Stream(channel, group.group);
+    deposed.send(-1, 0, 1);
+    assertThat(deposed.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+    holdDrive();
+    var groups =
+        (HostedGroups)
+            PrivateFields.get(PrivateFields.get(group.replica("r1"), "replica"), "groups");
+    var leader = new Stream(channel, group.group);
+    leader.entryTerm = ++leader.term;
+    leader.send(-1, 0);
+    appended.get(1, TimeUnit.MINUTES);
+
+    assertThat(groups.standAgainst(group.group.raftId(), leader.term)).isFalse();
+
+    drive.complete(true);
+    assertThat(leader.reply().getResult()).isEqualTo(AppendResult.SUCCESS);
+    Waiting.await(() -> groups.standAgainst(group.group.raftId(), leader.term));
   }
 
   /** Sends the first chunk of a snapshot from the time when the group had only two members. */

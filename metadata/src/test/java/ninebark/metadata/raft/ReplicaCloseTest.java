@@ -69,8 +69,8 @@ class ReplicaCloseTest {
       for (int i = 0; i < 100; i++) {
         index.submit(RaftIndexTest.put(bucket, "key", "x".repeat(4_000)));
       }
-      var replica = field(RaftIndex.class, index, "replica");
-      var division = (RaftServer.Division) field(RaftReplica.class, replica, "division");
+      var replica = PrivateFields.get(index, "replica");
+      var division = (RaftServer.Division) PrivateFields.get(replica, "division");
       var log = (RaftLogBase) division.getRaftLog();
       var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, log, "lock");
       var closing =
@@ -90,6 +90,23 @@ class ReplicaCloseTest {
       }
 
       assertThat(closing).succeedsWithin(Waiting.TIMEOUT);
+    }
+  }
+
+  /** A stop ends the probes first, and its later steps may hang on the drive. */
+  @Test
+  void a_leader_whose_stop_hangs_is_replaced(@TempDir Path folder) throws Exception {
+    try (var group = new TestGroup(folder, 3, IndexLimits.DEFAULT)) {
+      group.startAll();
+      GroupTest.bucket(group.replica("r1"));
+      group.commonHash();
+      var stopping = group.leader();
+      var follower = group.replica(stopping.equals("r1") ? "r2" : "r1");
+
+      group.replica(stopping).health().close();
+
+      Waiting.await(() -> follower.health().impaired().containsKey(stopping));
+      Waiting.await(() -> !group.leader().equals(stopping));
     }
   }
 
