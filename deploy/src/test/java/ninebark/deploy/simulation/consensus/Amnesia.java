@@ -17,12 +17,14 @@ import ninebark.storagenode.file.Folders;
  * one machine at a time, and after a revert its data drive knows better.
  */
 final class Amnesia {
-  /** A snapshot of a machine, whose logs end before these indexes. */
+  /** A snapshot of a machine, whose logs do not reach beyond these indexes. */
   private record Backup(Machine machine, Map<UUID, Long> ends) {
     Path folder() {
       return machine.folder.resolveSibling("backup");
     }
   }
+
+  private static final Duration INTERVAL = Duration.ofMillis(500);
 
   private final Schedule schedule;
   private Optional<Backup> backup = Optional.empty();
@@ -65,42 +67,69 @@ final class Amnesia {
   private void erase(Machine machine) throws IOException {
     schedule.log("{} loses its files", machine);
     victim = Optional.of(machine);
-    machine.kill();
-    machine.drive.cutPower();
+    machine.cutPower();
     machine.drive.forget(machine.folder);
     Folders.delete(machine.folder);
     schedule.groups().forEach(group -> schedule.invariants(group).forget(machine));
   }
 
-  /** Takes a snapshot of a machine, and reverts to it as soon as its data drive knows better. */
+  /**
+   * Takes a snapshot of a machine, and reverts to it at a critical moment, once its data drive
+   * knows better.
+   */
   void revert(Machine machine) throws IOException {
     if (backup.isEmpty() && machine.index.isPresent() && maySuffer(machine)) {
       var ends = new TreeMap<UUID, Long>();
-      schedule.groups().forEach(group -> ends.put(group, schedule.invariants(group).lastIndex()));
+      schedule
+          .groups()
+          .forEach(
+              group ->
+                  ends.put(
+                      group,
+                      Math.max(machine.highestIndex, schedule.invariants(group).lastIndex())));
       backup = Optional.of(new Backup(machine, ends));
       copy(machine.folder, backup.get().folder());
-      restoreWhenWitnessed();
+      awaitWitness(backup.get());
     }
   }
 
-  private void restoreWhenWitnessed() {
-    if (backup.isEmpty() || !schedule.faults.isActive()) {
-      return;
+  private void awaitWitness(Backup taken) {
+    if (mayRestore(taken)) {
+      schedule.faults.amidChange(taken.machine, INTERVAL, () -> restore(taken));
+    } else if (schedule.faults.isActive()) {
+      schedule.after(INTERVAL, () -> awaitWitness(taken));
     }
-    var reverted = backup.get().machine;
+  }
+
+  private boolean mayRestore(Backup taken) {
     try {
-      if (maySuffer(reverted) && hasWitness(backup.get())) {
-        erase(reverted);
-        Files.move(backup.get().folder(), reverted.folder);
-        backup = Optional.empty();
-        schedule.count("reverts");
-        reverted.start();
-      } else {
-        schedule.after(Duration.ofSeconds(1), this::restoreWhenWitnessed);
-      }
+      return backup.equals(Optional.of(taken))
+          && schedule.faults.isActive()
+          && maySuffer(taken.machine)
+          && hasWitness(taken);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
+  }
+
+  private void restore(Backup taken) {
+    if (!mayRestore(taken)) {
+      return;
+    }
+    try {
+      erase(taken.machine);
+      Files.move(taken.folder(), taken.machine.folder);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+    backup = Optional.empty();
+    schedule.count("reverts");
+    schedule.groups().forEach(group -> schedule.invariants(group).reverted(taken.machine));
+    if (schedule.random.nextBoolean()) {
+      schedule.faults.blackOut();
+    }
+    taken.machine.start();
+    schedule.after(INTERVAL.dividedBy(2), () -> schedule.network.repeatOldMessages(taken.machine));
   }
 
   private static boolean hasWitness(Backup taken) throws IOException {

@@ -63,6 +63,7 @@ final class Drive {
   private final int maxSyncMillis;
 
   Health health = Health.GOOD;
+  private boolean isNextAccessSlow;
 
   Drive(Schedule schedule) {
     this.schedule = schedule;
@@ -98,6 +99,9 @@ final class Drive {
 
   void sync(FileChannel channel, boolean withMetadata) throws IOException {
     var file = fileOf(channel);
+    if (isLog(file)) {
+      schedule.faults.notice(Nemesis.Moment.LOG_SYNC, schedule.machine());
+    }
     await();
     // Like a real sync, this fails if the thread was interrupted.
     var _ = channel.size();
@@ -131,8 +135,25 @@ final class Drive {
     replaced.clear();
   }
 
+  static boolean isLog(Path file) {
+    return file.getFileName().toString().startsWith("log_");
+  }
+
+  /** Makes one access slow, so that those of other threads overtake it. */
+  void delayNextAccess() {
+    isNextAccessSlow = true;
+  }
+
+  void access() {
+    if (isNextAccessSlow) {
+      isNextAccessSlow = false;
+      schedule.sleep(Duration.ofMillis(schedule.random.nextInt(1000)));
+    }
+  }
+
   private void await() {
     schedule.faults.notice(Nemesis.Moment.SYNC, schedule.machine());
+    access();
     int usualMillis = schedule.faults.isActive() ? maxSyncMillis : 10;
     schedule.sleep(schedule.upTo(Duration.ofMillis(health == Health.SLOW ? 2000 : usualMillis)));
     if (health == Health.CRAWLING) {

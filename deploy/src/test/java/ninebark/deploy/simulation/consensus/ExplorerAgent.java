@@ -1,6 +1,7 @@
 package ninebark.deploy.simulation.consensus;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.CodeBuilder;
@@ -18,8 +19,10 @@ import java.lang.constant.MethodTypeDesc;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.lang.instrument.UnmodifiableClassException;
+import java.lang.reflect.AccessFlag;
 import java.security.ProtectionDomain;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -68,6 +71,8 @@ public final class ExplorerAgent implements ClassFileTransformer {
 
   /** The descriptors of the methods of {@link SimulatedCalls}, by the calls that they replace. */
   private final Map<String, MethodTypeDesc> replacements = new HashMap<>();
+
+  private final Map<String, List<String>> synchronizedMethods = new ConcurrentHashMap<>();
 
   private ExplorerAgent() throws IOException {
     // Reflection would load the classes in the signatures before they can be changed.
@@ -126,6 +131,15 @@ public final class ExplorerAgent implements ClassFileTransformer {
         (type, element) -> {
           if (element instanceof Superclass && name.equals(DAEMON)) {
             type.withSuperclass(SIMULATED_THREAD);
+          } else if (element instanceof MethodModel method
+              && name.endsWith("/RaftLogBase")
+              && method.methodName().equalsString("toString")) {
+            // It takes a lock, so a replay with logs would have another schedule.
+            type.withMethodBody(
+                method.methodName(),
+                method.methodType(),
+                ClassFile.ACC_PUBLIC,
+                code -> code.loadConstant("log").areturn());
           } else if (element instanceof MethodModel method) {
             var place = name.substring(name.lastIndexOf('/') + 1) + "." + method.methodName();
             boolean hasPoints =
@@ -145,7 +159,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
       case NewObjectInstruction object when object.className().asInternalName().equals(THREAD) ->
           code.new_(SIMULATED_THREAD);
       case MonitorInstruction monitor when hasPoints && monitor.opcode() == Opcode.MONITORENTER -> {
-        addPoint(code, place + " before a lock");
+        addPoint(code, place + " before a lock", true);
         code.with(monitor);
       }
       case InvokeInstruction call -> {
@@ -153,7 +167,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
             && PREEMPTED.matcher(call.owner().asInternalName()).matches()
             && !call.owner().asInternalName().endsWith("Builder")
             && !CONSTANT.matcher(call.name().stringValue()).matches()) {
-          addPoint(code, place + " before " + call.name());
+          addPoint(code, place + " before " + call.name(), takesLock(call));
         }
         redirect(code, call);
       }
@@ -161,10 +175,33 @@ public final class ExplorerAgent implements ClassFileTransformer {
     }
   }
 
-  private static void addPoint(CodeBuilder code, String name) {
+  private boolean takesLock(InvokeInstruction call) {
+    var name = call.name().stringValue();
+    return name.endsWith("Lock")
+        || synchronizedMethods
+            .computeIfAbsent(call.owner().asInternalName(), ExplorerAgent::synchronizedMethodsOf)
+            .contains(name);
+  }
+
+  private static List<String> synchronizedMethodsOf(String type) {
+    try {
+      return ClassFile.of().parse(bytesOf(type)).methods().stream()
+          .filter(method -> method.flags().has(AccessFlag.SYNCHRONIZED))
+          .map(method -> method.methodName().stringValue())
+          .toList();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  private static void addPoint(CodeBuilder code, String name, boolean isBeforeLock) {
     code.loadConstant(name)
+        .loadConstant(isBeforeLock ? 1 : 0)
         .invokestatic(
-            CALLS, "preempt", MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
+            CALLS,
+            "preempt",
+            MethodTypeDesc.of(
+                ConstantDescs.CD_void, ConstantDescs.CD_String, ConstantDescs.CD_boolean));
   }
 
   private void redirect(CodeBuilder code, InvokeInstruction call) {

@@ -18,6 +18,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -37,12 +38,17 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 final class GrpcNetwork {
   private static final Duration LONGEST_DELAY = Duration.ofSeconds(4);
 
+  private static final int KEPT_MESSAGES = 8;
+
   private record Link(Machine from, Machine to) {}
 
   private final Schedule schedule;
   private final Map<String, Listening> servers = new HashMap<>();
   private final List<Call<?, ?>> calls = new ArrayList<>();
   private final List<Link> cut = new ArrayList<>();
+
+  /** For each machine, the actions that repeat the last rare messages to it. */
+  private final Map<String, Queue<Runnable>> oldMessages = new HashMap<>();
 
   /** The machines to which no other can connect, although their own calls work. */
   final List<Machine> firewalled = new ArrayList<>();
@@ -71,6 +77,19 @@ final class GrpcNetwork {
   /** Breaks the calls from and to a machine. */
   void reset(Machine machine) {
     breakAll(call -> call.client.equals(machine) || call.target.equals(machine));
+  }
+
+  /** Repeats some rare messages to a machine, even if it has restarted since. */
+  void repeatOldMessages(Machine target) {
+    for (var repetition : oldMessagesTo(target)) {
+      if (schedule.random.nextBoolean()) {
+        schedule.after(schedule.upTo(LONGEST_DELAY), repetition);
+      }
+    }
+  }
+
+  private Queue<Runnable> oldMessagesTo(Machine target) {
+    return oldMessages.computeIfAbsent(target.id, _ -> new ArrayDeque<>());
   }
 
   void killed(Machine machine) {
@@ -106,6 +125,19 @@ final class GrpcNetwork {
           default -> false;
         };
     return isRare ? 10 : 1;
+  }
+
+  /**
+   * Returns the heartbeat that a leader could have sent right after its entries, or any other
+   * message as it is.
+   */
+  @SuppressWarnings("unchecked") // Both have the same type.
+  private static <Q> Q heartbeatAfter(Q message) {
+    if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
+      var last = TermIndex.valueOf(append.getEntriesList().getLast());
+      return (Q) append.toBuilder().clearEntries().setPreviousLog(last.toProto()).build();
+    }
+    return message;
   }
 
   /** One direction of a call. The receiving process handles its events one after the other. */
@@ -169,11 +201,12 @@ final class GrpcNetwork {
     private boolean isClosed;
     private boolean isBroken;
 
-    Call(Connection connection, MethodDescriptor<Q, R> method, CallOptions options) {
+    Call(
+        Machine client, Connection connection, MethodDescriptor<Q, R> method, CallOptions options) {
       this.connection = connection;
       this.method = method;
       this.options = options;
-      client = schedule.machine();
+      this.client = client;
       target = connection.target;
       requests =
           new Pipe(client, target, () -> !client.equals(target) && firewalled.contains(target));
@@ -244,16 +277,25 @@ final class GrpcNetwork {
         reset();
       }
       transmit(message);
+      if (weight > 1) {
+        var kept = oldMessagesTo(target);
+        kept.add(() -> repeat(schedule.random.nextBoolean() ? message : heartbeatAfter(message)));
+        if (kept.size() > KEPT_MESSAGES) {
+          kept.remove();
+        }
+      }
       if (schedule.invariantsOf(message).isPresent() && isFaulty(4 * weight)) {
-        var copy = new Call<>(connection, method, CallOptions.DEFAULT);
-        copy.start(copy.listener, new Metadata());
         schedule.faults.within(
             schedule.random.nextBoolean() ? schedule.upTo(LONGEST_DELAY) : LONGEST_DELAY,
-            () -> {
-              copy.transmit(message);
-              copy.halfClose();
-            });
+            () -> repeat(message));
       }
+    }
+
+    private void repeat(Q message) {
+      var copy = new Call<>(client, new Connection(target), method, CallOptions.DEFAULT);
+      copy.start(copy.listener, new Metadata());
+      copy.transmit(message);
+      copy.halfClose();
     }
 
     private void transmit(Q message) {
@@ -360,7 +402,7 @@ final class GrpcNetwork {
 
     @Override
     public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-      return new Call<>(this, method, options);
+      return new Call<>(schedule.machine(), this, method, options);
     }
 
     @Override

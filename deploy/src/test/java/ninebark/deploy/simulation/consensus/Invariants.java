@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -27,8 +28,10 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 
@@ -80,6 +83,7 @@ final class Invariants {
   private final Set<String> established = new HashSet<>();
   private final Map<Long, String> leaders = new HashMap<>();
   private final Map<Ballot, String> votes = new HashMap<>();
+  private final Set<Ballot> forgottenVotes = new HashSet<>();
   private final Map<String, Promises> promises = new HashMap<>();
   private final Map<TermIndex, LogEntryProto> entries = new HashMap<>();
   private final NavigableMap<Long, Long> firstIndexes = new TreeMap<>();
@@ -120,6 +124,29 @@ final class Invariants {
     }
   }
 
+  /** Checks the log with which a replica is about to answer its first request. */
+  void started(Machine machine) {
+    checkSynced(machine, _ -> true);
+  }
+
+  /** Requires that a replica is right about what it has synced, if it is in a certain state. */
+  private void checkSynced(Machine machine, Predicate<DivisionInfo> isConcerned) {
+    var replica = machine.replicas.get(group);
+    boolean isRight =
+        schedule.preemptions.without(
+            () -> {
+              var log = (RaftLogBase) replica.getRaftLog();
+              try (var _ = log.readLock()) {
+                var synced =
+                    log.isOpened() && isConcerned.test(replica.getInfo())
+                        ? log.getTermIndex(Math.min(log.getFlushIndex(), log.getNextIndex() - 1))
+                        : null;
+                return synced == null || isDurable(machine, synced);
+              }
+            });
+    require(isRight, "an unsynced entry counts as synced", machine);
+  }
+
   void killed(Machine machine) {
     received.remove(machine.id);
   }
@@ -139,13 +166,20 @@ final class Invariants {
             vote -> vote.getKey().voter.equals(machine.id) && vote.getValue().equals(machine.id));
   }
 
+  /** A reverted replica has forgotten its candidates, so it must refuse all in those terms. */
+  void reverted(Machine machine) {
+    votes.keySet().stream()
+        .filter(ballot -> ballot.voter.equals(machine.id))
+        .forEach(forgottenVotes::add);
+  }
+
   long commitIndex() {
     return committed.isEmpty() ? -1 : committed.lastKey();
   }
 
-  /** Returns an index that no log has reached, including the entries that were not sent yet. */
+  /** Returns the highest index that any leader has sent. */
   long lastIndex() {
-    return entries.keySet().stream().mapToLong(TermIndex::getIndex).max().orElse(0) + 10;
+    return entries.keySet().stream().mapToLong(TermIndex::getIndex).max().orElse(0);
   }
 
   boolean wasMember(Machine machine) {
@@ -185,6 +219,9 @@ final class Invariants {
     if (message instanceof RequestVoteRequestProto request) {
       if (!request.getPreVote()) {
         checkForgotten(sender, request);
+        if (sender.info(group).filter(DivisionInfo::isCandidate).isPresent()) {
+          checkSynced(sender, DivisionInfo::isCandidate);
+        }
       }
       schedule.faults.notice(Nemesis.Moment.CANDIDACY, sender);
     } else if (message instanceof InstallSnapshotRequestProto) {
@@ -251,6 +288,11 @@ final class Invariants {
   private void vote(Machine voter, long term, String candidate) {
     var first = votes.putIfAbsent(new Ballot(voter.id, term), candidate);
     require(first == null || first.equals(candidate), "two votes in one term", voter, term);
+    require(
+        !forgottenVotes.contains(new Ballot(voter.id, term)),
+        "a vote followed a forgotten vote",
+        voter,
+        term);
     promiseTerm(voter, term);
   }
 
@@ -347,7 +389,7 @@ final class Invariants {
           chunk.getLeaderTerm(),
           TermIndex.valueOf(chunk.getSnapshotChunk().getTermIndex()));
       schedule.count("snapshots");
-      schedule.faults.notice(Nemesis.Moment.SNAPSHOT, replica);
+      schedule.faults.notice(Nemesis.Moment.INSTALLATION, replica);
     }
   }
 
@@ -468,6 +510,13 @@ final class Invariants {
     require(
         isDurable(machine, own.position),
         "an entry was applied before its sync",
+        machine,
+        own.position);
+    require(
+        entry.getIndex() > requestsOf(machine).snapshotIndex
+            || machine.replicas.get(group).getStateMachine().getLifeCycleState()
+                != LifeCycle.State.PAUSED,
+        "an entry was applied after a later snapshot",
         machine,
         own.position);
     var first = committed.putIfAbsent(entry.getIndex(), own);

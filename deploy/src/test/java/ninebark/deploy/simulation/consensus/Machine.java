@@ -50,6 +50,11 @@ final class Machine {
   Optional<HostedGroups> groups = Optional.empty();
   Optional<SelfRepairingIndex> index = Optional.empty();
 
+  /**
+   * The highest index that a log on this machine has ever had, even if the entry was never sent.
+   */
+  long highestIndex;
+
   /** False for a machine that joins later, or has lost its folder. */
   boolean isFounder;
 
@@ -222,6 +227,15 @@ final class Machine {
     }
   }
 
+  void cutPower() {
+    kill();
+    try {
+      drive.cutPower();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
   Path folderOf(UUID group) {
     return group.equals(Schedule.ROOT) ? folder : folder.resolve("partitions/" + group);
   }
@@ -232,8 +246,7 @@ final class Machine {
         Files.newDirectoryStream(folderOf(group).resolve("log/" + group + "/current"))) {
       var bytes = entry.toByteString().toString(StandardCharsets.ISO_8859_1);
       for (var file : files) {
-        if (file.getFileName().toString().startsWith("log_")
-            && drive.syncedText(file).contains(bytes)) {
+        if (Drive.isLog(file) && drive.syncedText(file).contains(bytes)) {
           return true;
         }
       }

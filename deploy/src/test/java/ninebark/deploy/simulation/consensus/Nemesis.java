@@ -4,10 +4,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -15,7 +19,7 @@ import java.util.stream.Stream;
  * Causes the faults of a schedule. Each schedule has only some kinds of faults (swarm testing). A
  * fault comes at a random time, or at the next {@link Moment} of a random kind, because a state
  * that lasts for a millisecond would otherwise hardly ever be hit. For the same reason, faults may
- * end at a moment, and election timeouts may fire at one.
+ * end at a moment, and each schedule repeats a few {@link Reaction}s at its rare moments.
  */
 final class Nemesis {
   enum Moment {
@@ -26,7 +30,10 @@ final class Nemesis {
     ACKNOWLEDGEMENT,
     NEW_MEMBERS,
     SNAPSHOT,
+    INSTALLATION,
+    TRUNCATION,
     PURGE,
+    LOG_SYNC,
     SYNC,
     PREEMPTION
   }
@@ -34,12 +41,14 @@ final class Nemesis {
   enum Fault {
     KILL,
     POWER_CUT,
+    /** All machines lose their power. */
+    BLACKOUT,
     RESTART,
     PAUSE,
     /** All machines stand still, so that all their timeouts fire together. */
     TIMEOUTS,
     ISOLATION,
-    /** The leader is isolated, and still takes many entries. */
+    /** The leader is isolated, and still takes many entries. It may restart in the end. */
     BACKLOG,
     CUT_LINK,
     ONE_WAY,
@@ -55,7 +64,28 @@ final class Nemesis {
     REVERT
   }
 
-  private record Waiter(Moment moment, Runnable action) {}
+  /** A small disturbance, from which a group recovers by itself. */
+  private enum Reaction {
+    OWN_TIMEOUT,
+    ANY_TIMEOUTS,
+    SLOW_ACCESS,
+    OLD_MESSAGES
+  }
+
+  private record Waiter(BiPredicate<Moment, Machine> isDue, Runnable action) {}
+
+  private static final List<Moment> RARE =
+      List.of(
+          Moment.START, Moment.NEW_LEADER, Moment.NEW_MEMBERS, Moment.SNAPSHOT, Moment.PREEMPTION);
+
+  /** The moments at which a replica changes its role or replaces its log. */
+  private static final Set<Moment> CHANGES =
+      Set.of(
+          Moment.CANDIDACY, Moment.VOTE, Moment.NEW_LEADER, Moment.INSTALLATION, Moment.TRUNCATION);
+
+  /** The faults that make logs differ. Each schedule favours one of them. */
+  private static final List<Fault> DIVIDING =
+      List.of(Fault.BACKLOG, Fault.BACKLOG, Fault.KILL, Fault.POWER_CUT, Fault.REVERT);
 
   private static final Duration LONGEST = Duration.ofSeconds(8);
 
@@ -70,8 +100,7 @@ final class Nemesis {
   private final List<Waiter> waiters = new ArrayList<>();
   private final int intervalMillis;
 
-  /** The moments at which an election timeout may fire early. */
-  private final Set<Moment> hasty = EnumSet.noneOf(Moment.class);
+  private final Map<Moment, List<Reaction>> reactions = new EnumMap<>(Moment.class);
 
   private int earlyTimeoutCount;
 
@@ -85,15 +114,17 @@ final class Nemesis {
           .forEach(faults::add);
     }
     intervalMillis = 1500 << schedule.random.nextInt(3);
-    if (schedule.random.nextInt(3) > 0) {
-      Stream.of(
-              Moment.START,
-              Moment.NEW_LEADER,
-              Moment.NEW_MEMBERS,
-              Moment.SNAPSHOT,
-              Moment.PREEMPTION)
-          .filter(_ -> schedule.random.nextBoolean())
-          .forEach(hasty::add);
+    faults.addAll(Collections.nCopies(faults.size() / 2, schedule.any(DIVIDING)));
+    // These moments are so rare that no schedule should leave them undisturbed.
+    reactions.put(Moment.INSTALLATION, List.of(Reaction.values()));
+    reactions.put(Moment.TRUNCATION, List.of(Reaction.values()));
+    int percent = schedule.any(List.of(0, 30, 50, 70));
+    for (var moment : RARE) {
+      reactions.put(
+          moment,
+          Stream.of(Reaction.values())
+              .filter(_ -> schedule.random.nextInt(100) < percent)
+              .toList());
     }
   }
 
@@ -104,7 +135,27 @@ final class Nemesis {
 
   /** Runs an action after a time, or perhaps at a moment before that. */
   void within(Duration time, Runnable action) {
-    var waiter = new Waiter(schedule.any(List.of(Moment.values())), action);
+    var chosen = schedule.any(List.of(Moment.values()));
+    add(new Waiter((moment, _) -> moment == chosen, action), time);
+  }
+
+  /**
+   * Provokes an election or a snapshot, and runs an action after a time, or at an earlier change on
+   * a machine.
+   */
+  void amidChange(Machine machine, Duration time, Runnable action) {
+    var leader = schedule.leader().filter(each -> !each.equals(machine));
+    if (leader.isPresent() && schedule.random.nextInt(3) == 0) {
+      // The machine misses many entries.
+      leader.get().flood();
+      schedule.after(time.dividedBy(2), cut(machine, schedule.servers, false, true));
+    } else {
+      timeOutSoon(schedule.any(schedule.wanted()));
+    }
+    add(new Waiter((moment, at) -> CHANGES.contains(moment) && at.equals(machine), action), time);
+  }
+
+  private void add(Waiter waiter, Duration time) {
     waiters.add(waiter);
     schedule.after(time, () -> wake(waiter));
   }
@@ -146,24 +197,40 @@ final class Nemesis {
 
   void notice(Moment moment, Machine machine) {
     noticed.add(moment);
-    // These two are so frequent that nothing would last.
-    if (moment != Moment.SYNC && moment != Moment.ACKNOWLEDGEMENT) {
+    // These three are so frequent that nothing would last.
+    if (moment != Moment.SYNC && moment != Moment.LOG_SYNC && moment != Moment.ACKNOWLEDGEMENT) {
       waiters.stream()
-          .filter(each -> each.moment == moment && schedule.random.nextBoolean())
+          .filter(each -> each.isDue.test(moment, machine) && schedule.random.nextBoolean())
           .forEach(each -> schedule.after(Duration.ZERO, () -> wake(each)));
     }
-    while (isActive
-        && hasty.contains(moment)
-        && earlyTimeoutCount < MAX_EARLY_TIMEOUTS
-        && schedule.random.nextBoolean()) {
-      earlyTimeoutCount++;
-      var follower = schedule.random.nextInt(4) == 0 ? machine : schedule.any(schedule.wanted());
-      schedule.after(schedule.upTo(Duration.ofMillis(500)), follower::timeOut);
+    if (isActive) {
+      reactions.getOrDefault(moment, List.of()).stream()
+          .filter(_ -> schedule.random.nextInt(3) > 0)
+          .forEach(each -> react(each, machine));
     }
     if (awaited.remove(moment)) {
       schedule.after(
           schedule.random.nextBoolean() ? Duration.ZERO : schedule.upTo(Duration.ofMillis(30)),
           () -> strike(machine));
+    }
+  }
+
+  private void react(Reaction reaction, Machine machine) {
+    switch (reaction) {
+      case OWN_TIMEOUT -> timeOutSoon(machine);
+      case ANY_TIMEOUTS -> {
+        while (schedule.random.nextBoolean()) {
+          timeOutSoon(schedule.any(schedule.wanted()));
+        }
+      }
+      case SLOW_ACCESS -> machine.drive.delayNextAccess();
+      case OLD_MESSAGES -> schedule.network.repeatOldMessages(machine);
+    }
+  }
+
+  private void timeOutSoon(Machine follower) {
+    if (earlyTimeoutCount++ < MAX_EARLY_TIMEOUTS) {
+      schedule.after(schedule.upTo(Duration.ofMillis(500)), follower::timeOut);
     }
   }
 
@@ -177,9 +244,9 @@ final class Nemesis {
     if (isActive && victim.isWanted) {
       var repair = cause(schedule.any(faults), victim);
       var time =
-          schedule.random.nextBoolean()
+          schedule.random.nextInt(3) == 0
               ? schedule.upTo(LONGEST)
-              : Duration.ofMillis(schedule.random.nextLong(LONGEST.toMillis() / 2));
+              : Duration.ofMillis(schedule.random.nextLong(LONGEST.toMillis() * 3 / 4));
       within(
           time,
           () -> {
@@ -211,10 +278,8 @@ final class Nemesis {
     var pause = Duration.ofMillis(schedule.random.nextInt(3000));
     switch (fault) {
       case KILL -> victim.kill();
-      case POWER_CUT -> {
-        victim.kill();
-        victim.drive.cutPower();
-      }
+      case POWER_CUT -> victim.cutPower();
+      case BLACKOUT -> blackOut();
       case RESTART -> victim.restart();
       case PAUSE -> victim.process.pause(pause);
       case TIMEOUTS -> schedule.servers.forEach(each -> each.process.pause(pause));
@@ -228,7 +293,15 @@ final class Nemesis {
       case BACKLOG -> {
         var leader = schedule.leader().orElse(victim);
         leader.flood();
-        return cut(leader, schedule.servers, true, true);
+        var connect = cut(leader, schedule.servers, true, true);
+        return () -> {
+          connect.run();
+          if (schedule.random.nextBoolean()) {
+            // So it never gets the messages that were held.
+            leader.kill();
+            leader.start();
+          }
+        };
       }
       case CUT_LINK -> {
         return cut(victim, List.of(schedule.any(schedule.wanted())), true, true);
@@ -257,6 +330,11 @@ final class Nemesis {
       }
     }
     return victim::start;
+  }
+
+  void blackOut() {
+    schedule.wanted().forEach(Machine::cutPower);
+    schedule.wanted().forEach(Machine::start);
   }
 
   private static Runnable list(List<Machine> victims, Machine victim) {

@@ -32,6 +32,7 @@ import ninebark.deploy.simulation.Violation;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.ratis.HostedGroups;
 import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.file.Folders;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
@@ -41,6 +42,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -83,9 +85,9 @@ public final class SimulatedCalls {
     schedule = begun;
   }
 
-  public static void preempt(String point) {
+  public static void preempt(String point, boolean isBeforeLock) {
     if (Thread.currentThread().isVirtual()) {
-      schedule.preemptions.pass(point);
+      schedule.preemptions.pass(point, isBeforeLock);
     }
   }
 
@@ -216,8 +218,17 @@ public final class SimulatedCalls {
     return rows.applyTransaction(entry);
   }
 
+  @Replaces(SegmentedRaftLogOutputStream.class)
+  public static void write(SegmentedRaftLogOutputStream file, LogEntryProto entry)
+      throws IOException {
+    var machine = schedule.machine();
+    machine.highestIndex = Math.max(machine.highestIndex, entry.getIndex());
+    file.write(entry);
+  }
+
   @Replaces(HostedGroups.class)
   public static void serve(HostedGroups groups, RaftGroupId group) throws IOException {
+    schedule.invariants(group.getUuid()).started(schedule.machine());
     groups.serve(group);
     schedule.machine().groups = Optional.of(groups);
     schedule.faults.notice(Nemesis.Moment.START, schedule.machine());
@@ -291,6 +302,19 @@ public final class SimulatedCalls {
     drive().sync(channel, withMetadata);
   }
 
+  @Replaces(FileChannel.class)
+  public static FileChannel truncate(FileChannel channel, long size) throws IOException {
+    drive().access();
+    return channel.truncate(size);
+  }
+
+  @Replaces(StateMachine.DataApi.class)
+  public static CompletableFuture<Void> truncate(StateMachine.DataApi rows, long index) {
+    schedule.count("truncations");
+    schedule.faults.notice(Nemesis.Moment.TRUNCATION, schedule.machine());
+    return rows.truncate(index);
+  }
+
   /** A killed process would keep its locks, because they belong to the JVM. */
   @Replaces(FileChannel.class)
   public static FileLock tryLock(FileChannel channel) throws IOException {
@@ -315,7 +339,7 @@ public final class SimulatedCalls {
   public static void delete(Path file) throws IOException {
     Files.delete(file);
     drive().forget(file);
-    if (file.getFileName().toString().startsWith("log_")) {
+    if (Drive.isLog(file)) {
       schedule.faults.notice(Nemesis.Moment.PURGE, schedule.machine());
     }
   }
@@ -327,6 +351,12 @@ public final class SimulatedCalls {
       throw fail(schedule.machine() + " finds damage: " + describe(cause));
     }
     log.error(message, cause);
+  }
+
+  /** With large entries, a leader soon purges those that a follower still needs. */
+  @Replaces(Folders.class)
+  public static long fileBytes(Path folder) {
+    return schedule.entriesPerRequest <= 2 ? 16 << 20 : Folders.fileBytes(folder);
   }
 
   @Replaces(FileStore.class)
