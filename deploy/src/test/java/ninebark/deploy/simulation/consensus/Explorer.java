@@ -74,7 +74,7 @@ final class Explorer {
       }
     }
     report(first, seed - 1, findingCount);
-    if (findingCount == 0 && first < last && run(first).history != firstHistory) {
+    if (findingCount == 0 && first + 1 < seed && run(first).history != firstHistory) {
       System.out.printf("seed %d had another history when it was repeated%n", first);
       return false;
     }

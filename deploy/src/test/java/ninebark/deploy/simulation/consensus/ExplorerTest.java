@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.deploy.simulation.SimulationProcess;
+import ninebark.storagenode.Deadline;
 import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,9 @@ class ExplorerTest {
   private static final long SOAK_SEEDS = 2000;
   private static final long UNLIMITED = Integer.MAX_VALUE;
 
+  /** A JVM keeps about 2 MB of each schedule, whose killed threads never end. */
+  private static final long SEEDS_PER_PROCESS = 500;
+
   @TempDir private Path folder;
 
   private SimulationProcess process() {
@@ -30,6 +35,15 @@ class ExplorerTest {
   }
 
   private void explore(long first, long last, long seconds)
+      throws IOException, InterruptedException {
+    var deadline = Deadline.after(Duration.ofSeconds(seconds));
+    for (long from = first; from <= last && !deadline.left().isZero(); from += SEEDS_PER_PROCESS) {
+      exploreInOneProcess(
+          from, Math.min(last, from + SEEDS_PER_PROCESS - 1), deadline.left().toSeconds() + 1);
+    }
+  }
+
+  private void exploreInOneProcess(long first, long last, long seconds)
       throws IOException, InterruptedException {
     var options =
         List.of(
