@@ -12,6 +12,7 @@ import ninebark.storagenode.DiskState;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.GroupChoice;
+import ninebark.storagenode.placement.HandoffDisks;
 
 /**
  * Estimates how much more data fits into placement groups, by filling them as uploads do. A group
@@ -56,7 +57,11 @@ final class UsableSpace {
 
   /** Returns the bytes of objects that still fit into stripes of a kind, without compression. */
   static long of(StatusSnapshot snapshot, StripeKind kind) {
-    return new UsableSpace(snapshot).fill(snapshot.map().groups(kind)) * kind.scheme().k();
+    var map =
+        HandoffDisks.assign(
+                snapshot.map(), snapshot::isWritable, disk -> !snapshot.isReadable(disk))
+            .orElse(snapshot.map());
+    return new UsableSpace(snapshot).fill(map.groups(kind)) * kind.scheme().k();
   }
 
   /** Returns the sum of the shard lengths of all stripes that fit. */
