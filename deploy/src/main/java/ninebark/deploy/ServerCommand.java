@@ -183,7 +183,7 @@ final class ServerCommand implements Callable<Integer> {
       names = "--join",
       paramLabel = "TOKEN",
       description =
-          "Join a cluster , with a token of 'ninebark node invite'. The folders"
+          "Join a cluster, with a token of 'ninebark node invite'. The folders"
               + " must be empty. Later starts need no token, and ignore it.")
   private Optional<String> token = Optional.empty();
 

@@ -52,14 +52,14 @@ public record JoinReview(Planning planning, Supplier<ClusterMap> map) {
     }
     try {
       var disks = Addition.disks(drives, joining.name(), joining.az(), config);
-      return judge(
+      return requireAccepted(
           Addition.of(ofCluster, now, MemberMap.follow(now, next, disks).orElseThrow()), accepted);
     } catch (ConfigException impossible) {
       throw new IllegalArgumentException(Failures.describe(impossible), impossible);
     }
   }
 
-  private static String judge(Addition result, Set<Loss> accepted) {
+  private static String requireAccepted(Addition result, Set<Loss> accepted) {
     if (result.shortage().isPresent()) {
       throw new IllegalArgumentException("its drives are too small.\n" + result.text().strip());
     }

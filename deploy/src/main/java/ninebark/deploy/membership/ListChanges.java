@@ -106,6 +106,11 @@ public record ListChanges(Member member, MapChanges changes, Disks disks, Earlie
     var map = changes.map().refresh();
     if (changes.disksOf(machine.get()).stream()
         .anyMatch(disk -> !map.failed().contains(disk) && !map.groupsUsing(disk).isEmpty())) {
+      if (map.draining().containsAll(changes.disksOf(machine.get()))) {
+        return Optional.of(
+            name
+                + " still holds data, because its drain has not ended. Repeat this command later; 'ninebark disk list' shows what is left");
+      }
       return Optional.of(
           "%1$s still holds data. Run 'ninebark node drain %1$s', or if it is lost for good, 'ninebark node fail %1$s'"
               .formatted(name));

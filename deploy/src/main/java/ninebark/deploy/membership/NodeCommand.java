@@ -146,12 +146,14 @@ public final class NodeCommand extends CommandGroup {
           "Remove a node whose disks are drained, or have failed and whose data other nodes have taken over.")
   int remove(@Mixin Node node, @Mixin AdminOptions server)
       throws IOException, InterruptedException {
-    return command(
-        server,
-        DiskEndpoints.REMOVE,
-        node,
-        "\nMachine %s is removed and locked out. Erase its drives before you give them away.\n"
-            .formatted(node.name));
+
+    // The list of disks would still show those of this machine, which leave it a moment later.
+    return server.print(
+        to -> to.command(DiskEndpoints.REMOVE, node.selected()),
+        DisksView.class,
+        _ ->
+            "Machine %s is removed and locked out. Erase its drives and its data folder before you give them away.\n"
+                .formatted(node.name));
   }
 
   @Command(

@@ -262,7 +262,7 @@ final class DiskHealth {
       LOG.warn(
           "drive {} of {} is avoided for a while: a request has waited {} ms, while other drives took {} ms",
           drive.folders().getFirst().drive(),
-          drive.machine(),
+          drive.machine().isEmpty() ? "this server" : drive.machine(),
           TimeUnit.NANOSECONDS.toMillis(now - request.beganNanos),
           TimeUnit.NANOSECONDS.toMillis(peerNanos));
     }

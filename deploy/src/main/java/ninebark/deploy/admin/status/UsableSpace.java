@@ -1,9 +1,11 @@
 package ninebark.deploy.admin.status;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -61,7 +63,39 @@ final class UsableSpace {
         HandoffDisks.assign(
                 snapshot.map(), snapshot::isWritable, disk -> !snapshot.isReadable(disk))
             .orElse(snapshot.map());
-    return new UsableSpace(snapshot).fill(map.groups(kind)) * kind.scheme().k();
+    var space = new UsableSpace(snapshot);
+    long limit =
+        map.draining().isEmpty()
+            ? Long.MAX_VALUE
+            : roomAfterDrain(space.disks, map.draining(), kind.scheme().n());
+    return Math.min(limit, space.fill(map.groups(kind))) * kind.scheme().k();
+  }
+
+  /**
+   * Returns the most shard lengths that fit when the draining disks have left their groups, and
+   * passed on their shards. Each of the largest disks takes only one shard of a stripe, so the
+   * others need room for the rest.
+   */
+  private static long roomAfterDrain(
+      Map<DiskId, Space> disks, Set<DiskId> draining, int shardCount) {
+    var largestFirst =
+        disks.entrySet().stream()
+            .filter(disk -> !draining.contains(disk.getKey()))
+            .map(disk -> disk.getValue().freeBytes)
+            .sorted(Comparator.reverseOrder())
+            .toList();
+    long rest =
+        largestFirst.stream().mapToLong(Long::longValue).sum()
+            - draining.stream()
+                .filter(disks::containsKey)
+                .mapToLong(id -> disks.get(id).liveBytes)
+                .sum();
+    long room = rest / shardCount;
+    for (int count = 1; count < shardCount && largestFirst.size() >= shardCount; count++) {
+      rest -= largestFirst.get(count - 1);
+      room = Math.min(room, rest / (shardCount - count));
+    }
+    return Math.max(0, room);
   }
 
   /** Returns the sum of the shard lengths of all stripes that fit. */
