@@ -35,6 +35,13 @@ public final class IncomingSnapshots {
   /** The id of the transfer that began last. */
   private String transfer = "";
 
+  /**
+   * The chunk that continues that transfer; 0 after its end. If Ratis itself refused a chunk as out
+   * of order or outdated, it would count that request as running for good, and never stand for
+   * election.
+   */
+  private int nextChunk;
+
   /** Deletes the transfers of an earlier start. The replica must not run yet. */
   public IncomingSnapshots(Path folder, Receiver receiver) throws IOException {
     this.folder = folder;
@@ -58,6 +65,8 @@ public final class IncomingSnapshots {
   private static InstallSnapshotRequestProto filesOf(InstallSnapshotRequestProto request) {
     var files = request.toBuilder().clearLastRaftConfigurationLogEntryProto();
     files.getSnapshotChunkBuilder().setDone(false);
+    // Without the number of its call, no chunk looks outdated to Ratis.
+    files.getServerRequestBuilder().clearCallId();
     return files.build();
   }
 
@@ -71,7 +80,10 @@ public final class IncomingSnapshots {
       Folders.delete(folder);
     } else if (!chunk.getRequestId().equals(transfer)) {
       throw CorrectedReplica.refusal(replica, "has ended the transfer " + chunk.getRequestId());
+    } else if (chunk.getRequestIndex() != nextChunk) {
+      throw CorrectedReplica.refusal(replica, "expects chunk " + nextChunk + " of a snapshot");
     }
+    nextChunk = 0;
     var reply = replica.getRaftServer().installSnapshot(filesOf(request));
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       syncFiles(chunk);
@@ -79,6 +91,9 @@ public final class IncomingSnapshots {
         install(replica, request);
         Folders.delete(folder);
       }
+    }
+    if (!chunk.getDone() && reply.getResult() != InstallSnapshotResult.NOT_LEADER) {
+      nextChunk = chunk.getRequestIndex() + 1;
     }
     return reply;
   }

@@ -71,6 +71,7 @@ class PlainRatisTest {
   private static final class HeldStateMachine extends BaseStateMachine {
     final CompletableFuture<Void> release = new CompletableFuture<>();
     volatile boolean isDriveHeld;
+    volatile LifeCycle.State state = LifeCycle.State.PAUSED;
     volatile SnapshotInfo snapshot;
     volatile TermIndex received;
 
@@ -89,7 +90,7 @@ class PlainRatisTest {
 
     @Override
     public LifeCycle.State getLifeCycleState() {
-      return LifeCycle.State.PAUSED;
+      return state;
     }
 
     @Override
@@ -326,6 +327,49 @@ class PlainRatisTest {
             .setMetadataEntry(MetadataProto.getDefaultInstance());
     append(entries(1, next.build()).setPreviousLog(rows.received.toProto()));
     assertThat(memberCount()).isEqualTo(3);
+  }
+
+  /** A follower does not stand for election while a request is running. */
+  @Test
+  void a_chunk_out_of_order_counts_as_running_for_good() throws IOException {
+    start("abc");
+
+    assertThatThrownBy(() -> server.installSnapshot(chunk(1, 1))).isInstanceOf(IOException.class);
+
+    assertThat(runningCount()).isOne();
+  }
+
+  @Test
+  void the_corrected_receiver_leaves_no_chunk_running(@TempDir Path incoming) throws IOException {
+    start("abc");
+    rows.state = LifeCycle.State.RUNNING;
+    var snapshots = new IncomingSnapshots(incoming, (_, _) -> {});
+    var _ = snapshots.receive(replica, chunk(5, 0));
+
+    assertThatThrownBy(() -> snapshots.receive(replica, chunk(5, 2)))
+        .isInstanceOf(IOException.class);
+    assertThat(snapshots.receive(replica, chunk(5, 1)).getResult())
+        .isEqualTo(InstallSnapshotResult.SUCCESS);
+    var _ = snapshots.receive(replica, chunk(4, 0));
+
+    assertThat(runningCount()).isZero();
+  }
+
+  private InstallSnapshotRequestProto chunk(long call, int number) {
+    var request =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(from("b").setCallId(call))
+            .setLeaderTerm(1);
+    request
+        .getSnapshotChunkBuilder()
+        .setRequestId("transfer-" + call)
+        .setRequestIndex(number)
+        .setTermIndex(TermIndex.valueOf(1, 5).toProto());
+    return request.build();
+  }
+
+  private int runningCount() {
+    return replica.getInfo().getRoleInfoProto().getFollowerInfo().getOutstandingOp();
   }
 
   @Test

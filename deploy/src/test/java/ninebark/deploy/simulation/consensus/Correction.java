@@ -37,6 +37,7 @@ enum Correction {
   NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
   LOST_REPLY("ratis/ResendingAppender", "&& isIdle()", "&& false"),
+  CHUNK_ORDER("ratis/IncomingSnapshots", "chunk.getRequestIndex() != nextChunk", "false"),
   FORMER_MEMBER(
       "raft/PartitionFolders",
       "ReplicaResync.join(empty, standing);",
