@@ -450,6 +450,8 @@ class PlainRatisTest {
       lead(follower, SupportedRpcType.GRPC);
       await("its first commit", () -> replica.getInfo().isLeaderReady());
       assertThat(confirmsRead()).isTrue();
+      // Ratis notes a confirmation only after its reply, and a second read waits for that.
+      assertThat(confirmsRead()).isTrue();
       // From now on, b and c could elect a leader and commit further entries.
       follower.isSilent = true;
       assertThat(confirmsRead()).isTrue();
