@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka's broker, which .ci/run copies for KafkaIT. No module depends on it. -->
+<!-- Kafka's broker, which .ci/run copies for the tests of notifications. No module depends on it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>ninebark</groupId>

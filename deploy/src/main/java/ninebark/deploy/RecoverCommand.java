@@ -457,6 +457,7 @@ final class RecoverCommand extends CommandGroup {
       IndexRecovery.DiskAccess connect;
       Disks disks;
       if (membership.isPresent()) {
+        Survivor.requireNoSubstitute(data, config);
         Survivor.requireNoMirror(data, memory);
         var nodes = resources.add(membership.get().connect(lost, meters));
         var givenUp = new HashSet<>(lost);

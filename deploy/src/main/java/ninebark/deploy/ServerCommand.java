@@ -443,20 +443,25 @@ final class ServerCommand implements Callable<Integer> {
     if (!isDataGiven && named.size() > 1) {
       named = withoutDataFolder(named, settings, profile);
     }
+    // A member that was drained to a single drive names only that drive.
+    boolean namesDataFolder =
+        named.size() == 1
+            && !DiskFolders.MEMBERSHIP.hasShares(
+                named.stream().filter(DiskFolders::isDisk).toList());
     if (data.isPresent()
-        && (named.size() == 1 || (folders.isEmpty() && isDataGiven && !named.isEmpty()))) {
+        && (namesDataFolder || (folders.isEmpty() && isDataGiven && !named.isEmpty()))) {
       throw refused(
           "found --data and "
               + named
               + ", expected one of them, or at least two drives beside --data");
     }
-    var drives = named.size() > 1 ? named : List.<Path>of();
+    var drives = namesDataFolder ? List.<Path>of() : named;
     if (!drives.isEmpty()) {
       DiskFolders.checkNamed(
           drives, profile == Profile.MINIO || minio.environment().containsKey("MINIO_CI_CD"));
     }
     var folder =
-        named.size() == 1
+        namesDataFolder
             ? Optional.of(named.getFirst())
             : data.or(
                 () ->

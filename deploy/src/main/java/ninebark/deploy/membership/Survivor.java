@@ -41,11 +41,25 @@ public final class Survivor implements AutoCloseable {
    * @param folder the open data folder of a member
    */
   public Survivor(DataFolder folder, NinebarkConfig config) throws IOException {
+    requireNoSubstitute(folder, config);
     this.folder = folder;
     this.config = config;
     own = Membership.read(folder.root()).orElseThrow();
     change = new ReplicaChange(folder, own.self());
     memory = new RocksMemory(AvailableMemory.metadataCacheBytes(config));
+  }
+
+  /**
+   * Refuses a recovery in a data folder that has returned after a failure of its drive, because the
+   * newer replica on one of the disks would be deleted.
+   */
+  public static void requireNoSubstitute(DataFolder folder, NinebarkConfig config)
+      throws IOException {
+    if (DiskFolders.hasReturned(folder, config)) {
+      throw new IOException(
+          "%s is outdated, because this machine has since kept its index in the folder server/index of one of its disks. Stop the server, move that folder into its place, and continue from this replica"
+              .formatted(folder.index()));
+    }
   }
 
   private List<Machine> others() {

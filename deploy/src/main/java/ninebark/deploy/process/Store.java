@@ -117,6 +117,8 @@ public final class Store implements ServerProcess {
     drainTimeout = config.drainTimeout();
     data = new StoreData(inputs, place, panic);
     var workers = new StoreWorkers(inputs, StoreCore.of(data), this::runningReads);
+    // Resources are closed in reverse order, so the requests of clients have ended before this.
+    data.cluster().ifPresent(cluster -> resources.<AutoCloseable>add(cluster::beginClosing));
     s3 = new StoreGateway(inputs, data, workers, () -> drainTimeout);
     // Before the admin part exists, no health check reports that the store is ready.
     s3.applyDeclarations();
@@ -235,7 +237,6 @@ public final class Store implements ServerProcess {
   public void close() {
     if (data.cluster().isPresent() && !admin.readiness.isStopping()) {
       withdraw();
-      data.cluster().get().beginClosing();
     }
     resources.close();
   }

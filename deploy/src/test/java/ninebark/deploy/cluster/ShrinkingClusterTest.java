@@ -79,6 +79,10 @@ class ShrinkingClusterTest {
     machines.stop("a");
     assertThat(recover("a", "store", "--alone", "--yes")).contains("still runs");
     machines.stop("b");
+    var substitute = Files.createDirectory(folder.resolve("a0/server"));
+    copy("a/index", "a0/server/index");
+    assertThat(recover("a", "store", "--alone", "--yes")).startsWith("1 ").contains("is outdated");
+    Folders.delete(substitute);
     assertThat(recover("a", "store", "--alone")).startsWith("1 ").contains("gives up");
     assertThat(recover("a", "store", "--alone", "--yes")).startsWith("0 ");
     machines.start("a", Map.of());

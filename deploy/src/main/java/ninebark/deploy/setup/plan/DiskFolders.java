@@ -87,7 +87,7 @@ public final class DiskFolders {
     if (disks.stream().distinct().count() < disks.size()) {
       throw new ConfigException(SOURCE, List.of("found a folder twice"));
     }
-    boolean isNew = disks.stream().noneMatch(disk -> Files.exists(disk.resolve("identity")));
+    boolean isNew = disks.stream().noneMatch(DiskFolders::isDisk);
     if (isNew && !isTrial) {
       refuse(
           disks.stream()
@@ -102,6 +102,11 @@ public final class DiskFolders {
               .limit(1)
               .toList());
     }
+  }
+
+  /** Returns true if a store has made a disk of this folder. */
+  public static boolean isDisk(Path folder) {
+    return Files.isRegularFile(folder.resolve("identity"));
   }
 
   /** Returns the number of disks of each AZ. Folders are assigned to the AZs in turn. */
