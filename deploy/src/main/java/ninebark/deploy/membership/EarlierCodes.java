@@ -13,7 +13,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import ninebark.erasure.Scheme;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.pack.GroupEvacuation;
@@ -23,7 +22,6 @@ import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
 import ninebark.storagenode.ClusterMap;
-import ninebark.storagenode.DiskId;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.PlacementGroup;
@@ -253,7 +251,7 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   private boolean mayBeNeeded(ClusterMap map, List<PlacementGroup> groups) throws IOException {
     var limit = abandonedBefore.get();
     for (var group : groups) {
-      for (var id : disksOf(group)) {
+      for (var id : group.allDisks()) {
         var disk = disks.disk(id);
         if (disk.isEmpty()) {
           if (!map.failed().contains(id)) {
@@ -275,20 +273,13 @@ public final class EarlierCodes implements Worker.Owner, AutoCloseable {
   /** Only the removal of their group makes it certain that these stripes are never committed. */
   private void eraseOrphans(List<PlacementGroup> removed) throws IOException {
     for (var group : removed) {
-      for (var disk : disksOf(group).stream().flatMap(id -> disks.disk(id).stream()).toList()) {
+      for (var disk : group.allDisks().stream().flatMap(id -> disks.disk(id).stream()).toList()) {
         var orphans = shards(disk, group);
         if (!orphans.isEmpty()) {
           disk.erase(orphans);
         }
       }
     }
-  }
-
-  private static List<DiskId> disksOf(PlacementGroup group) {
-    return IntStream.range(0, group.disks().size())
-        .mapToObj(group::disksOf)
-        .flatMap(List::stream)
-        .toList();
   }
 
   private static List<ShardKey> shards(ShardDisk disk, PlacementGroup group) throws IOException {

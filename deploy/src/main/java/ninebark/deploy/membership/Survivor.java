@@ -57,7 +57,7 @@ public final class Survivor implements AutoCloseable {
       throws IOException {
     if (DiskFolders.hasReturned(folder, config)) {
       throw new IOException(
-          "%s is outdated, because this machine has since kept its index in the folder server/index of one of its disks. Stop the server, move that folder into its place, and continue from this replica"
+          "%s is outdated, because this machine has since kept its index in the folder server/index of one of its disks. Stop the server, replace the outdated folder by that newer folder, and then recover with --from-replica or --alone"
               .formatted(folder.index()));
     }
   }

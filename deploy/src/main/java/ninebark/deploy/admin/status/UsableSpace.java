@@ -72,9 +72,9 @@ final class UsableSpace {
   }
 
   /**
-   * Returns the most shard lengths that fit when the draining disks have left their groups, and
-   * passed on their shards. Each of the largest disks takes only one shard of a stripe, so the
-   * others need room for the rest.
+   * Returns an upper limit for {@link #fill}, in bytes, for the time when the draining disks have
+   * left their groups, and passed on their shards. Each of the largest disks takes only one shard
+   * of a stripe, so the others need room for the rest.
    */
   private static long roomAfterDrain(
       Map<DiskId, Space> disks, Set<DiskId> draining, int shardCount) {
