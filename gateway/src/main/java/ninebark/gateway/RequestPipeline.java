@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import ninebark.gateway.access.RateLimiter;
 import ninebark.gateway.access.identities.Identities;
@@ -49,6 +50,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
 import ninebark.metadata.Query.ObjectPart;
+import ninebark.metadata.ReadScope;
 import ninebark.storagenode.background.Cost;
 
 /**
@@ -68,6 +70,13 @@ final class RequestPipeline implements HttpService {
    * request.
    */
   private static final Duration TRANSFER_GRACE = Duration.ofDays(1);
+
+  private static final Set<S3Operation> LISTINGS =
+      Set.of(
+          S3Operation.LIST_OBJECTS,
+          S3Operation.LIST_OBJECTS_V2,
+          S3Operation.LIST_OBJECT_VERSIONS,
+          S3Operation.LIST_MULTIPART_UPLOADS);
 
   private static final Optional<String> LOWEST_KEY = Optional.of(ObjectKey.LOWEST.value());
 
@@ -279,11 +288,14 @@ final class RequestPipeline implements HttpService {
               (state, payload) -> authorize(received, signature, state, payload).run(handlers)));
       return;
     }
-    var state =
-        authorizer.accessState(
-            operation.needsBucket() ? address.bucket() : Optional.empty(),
-            requestedObject(operation, address, query));
-    var authorized = authorize(received, signature, state, UnaryOperator.identity());
+    if (LISTINGS.contains(operation)) {
+      responses.send(
+          exchange,
+          accessRecord,
+          ReadScope.call(() -> authorize(received, signature).run(handlers)));
+      return;
+    }
+    var authorized = authorize(received, signature);
     if (operation.mayBeSlow()) {
       slowOperationResponse.serve(exchange, accessRecord, () -> authorized.run(handlers));
     } else {
@@ -310,6 +322,17 @@ final class RequestPipeline implements HttpService {
     S3Response run(Handlers handlers) throws IOException {
       return handlers.run(handler, request);
     }
+  }
+
+  /** Decides with the newest settings whether a request may run. */
+  private Authorized authorize(Received received, Optional<VerifiedSignature> signature)
+      throws IOException {
+    var operation = received.operation();
+    var state =
+        authorizer.accessState(
+            operation.needsBucket() ? received.address().bucket() : Optional.empty(),
+            requestedObject(operation, received.address(), received.query()));
+    return authorize(received, signature, state, UnaryOperator.identity());
   }
 
   /**
@@ -508,11 +531,9 @@ final class RequestPipeline implements HttpService {
           default -> ObjectPart.NOTHING;
         };
     var key =
-        switch (operation) {
-          case LIST_OBJECTS, LIST_OBJECTS_V2, LIST_OBJECT_VERSIONS, LIST_MULTIPART_UPLOADS ->
-              query.first("prefix").filter(prefix -> !prefix.isEmpty()).or(() -> LOWEST_KEY);
-          default -> address.key();
-        };
+        LISTINGS.contains(operation)
+            ? query.first("prefix").filter(prefix -> !prefix.isEmpty()).or(() -> LOWEST_KEY)
+            : address.key();
     return key.filter(each -> !Address.isTooLong(each))
         .map(each -> new Query.RequestedObject(new ObjectKey(each), part));
   }

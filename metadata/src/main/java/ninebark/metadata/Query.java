@@ -661,6 +661,24 @@ public sealed interface Query<R> {
   @Since(3)
   record ReadReplicaDigest(long logIndex) implements OfReplica<Optional<Long>> {}
 
+  /**
+   * A query that a follower would like to answer from its own rows. The result is empty if it may
+   * do so, because it lacks no committed entry. Otherwise it is the leader's response, as {@code
+   * QueryResponseFormat} writes it.
+   *
+   * @param follower the id of the replica that asks
+   * @param term its current term, at a moment after the query began
+   * @param appliedIndex an entry of that term which it has applied
+   * @param isShort true if the query may share a message with others
+   * @param query as {@code QueryFormat} writes it
+   */
+  @Since(OfFollower.LEVEL)
+  @SuppressWarnings("ArrayRecordComponent")
+  record OfFollower(String follower, long term, long appliedIndex, boolean isShort, byte[] query)
+      implements OfReplica<Optional<byte[]>> {
+    public static final int LEVEL = 3;
+  }
+
   /** Returns the commands that the state machine of one partition failed to apply. */
   record ReadFailedCommands() implements OfRoot<FailedCommands> {}
 

@@ -3,13 +3,17 @@ package ninebark.metadata.raft;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import ninebark.metadata.Query;
 import ninebark.metadata.raft.MajorityPoll.Responses;
 import ninebark.metadata.raft.ReplicaService.Kind;
 import ninebark.storagenode.failure.Failures;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -22,6 +26,9 @@ import org.apache.ratis.server.RaftServer;
  * majority reports its term each time. If no member of a majority knows a term above this leader's,
  * no other leader had been elected before they responded. No clock is involved, so a paused process
  * or virtual machine cannot cause a stale read.
+ *
+ * <p>With a {@link Query.OfFollower}, a follower has already reported its term after the query
+ * began. If the two are a majority, no further message is needed.
  *
  * <p>Threads: safe.
  */
@@ -70,16 +77,18 @@ final class LeaderCheck {
   final class Claim {
     private final long term;
     private final long committedIndex;
-    private final CompletableFuture<Responses> confirmation = terms.ask();
+    private final CompletableFuture<Responses> confirmation;
 
     /** The same responses, if the partition has the servers of the root partition. */
-    private final CompletableFuture<Responses> ofSettings =
-        settings
-            .filter(first -> !first.log().hasMembers(GroupMembers.of(division.getRaftConf())))
-            .map(first -> first.others().ask())
-            .orElse(confirmation);
+    private final CompletableFuture<Responses> ofSettings;
 
-    private Claim(long term, long committedIndex) {
+    private Claim(long term, long committedIndex, CompletableFuture<Responses> confirmation) {
+      this.confirmation = confirmation;
+      ofSettings =
+          settings
+              .filter(first -> !first.log().hasMembers(GroupMembers.of(division.getRaftConf())))
+              .map(first -> first.others().ask())
+              .orElse(confirmation);
       this.term = term;
       this.committedIndex = committedIndex;
     }
@@ -136,15 +145,37 @@ final class LeaderCheck {
   /**
    * Begins to confirm that this replica leads.
    *
+   * @param queries those that the claim is for
    * @throws NotLeaderException if it already knows that it does not
    */
-  Claim begin() throws NotLeaderException {
+  Claim begin(List<? extends Query<?>> queries) throws NotLeaderException {
     var info = division.getInfo();
     long term = info.getCurrentTerm();
     if (!info.isLeaderReady()) {
       throw notLeader(division);
     }
-    return new Claim(term, division.getRaftLog().getLastCommittedIndex());
+    return new Claim(
+        term,
+        division.getRaftLog().getLastCommittedIndex(),
+        confirmedBy(queries, term).map(CompletableFuture::completedFuture).orElseGet(terms::ask));
+  }
+
+  /** Returns the majority that has confirmed this term, if the queries themselves show one. */
+  private Optional<Responses> confirmedBy(List<? extends Query<?>> queries, long term) {
+    if (!queries.isEmpty()
+        && queries.getFirst() instanceof Query.OfFollower first
+        && queries.stream()
+            .allMatch(
+                query ->
+                    query instanceof Query.OfFollower each
+                        && each.term() == term
+                        && each.follower().equals(first.follower()))) {
+      return Optional.of(
+              Set.copyOf(List.of(division.getId(), RaftPeerId.valueOf(first.follower()))))
+          .filter(GroupMembers.of(division.getRaftConf())::isMajority)
+          .map(majority -> new Responses(majority, List.of()));
+    }
+    return Optional.empty();
   }
 
   /** Returns the refusal of a replica that does not lead, with the leader's address if known. */

@@ -35,14 +35,19 @@ final class LeaderRetry {
         pause();
         continue;
       }
-      return switch (response) {
-        case Response.Success<R>(var result) -> result;
-        case Response.Moved<R>(var next) -> throw new MovedException(next);
-        case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
-        // A retry would not change it.
-        case Response.Failure<R>(var reason) -> throw new IOException(reason);
-      };
+      return resultOf(response);
     }
+  }
+
+  /** Returns the result, or throws what the query has thrown at the leader. */
+  static <R> R resultOf(Response<R> response) throws IOException {
+    return switch (response) {
+      case Response.Success<R>(var result) -> result;
+      case Response.Moved<R>(var next) -> throw new MovedException(next);
+      case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
+      // A retry would not change it.
+      case Response.Failure<R>(var reason) -> throw new IOException(reason);
+    };
   }
 
   private static void pause() throws IOException {

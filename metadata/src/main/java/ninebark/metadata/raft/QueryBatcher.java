@@ -75,8 +75,9 @@ final class QueryBatcher {
   }
 
   /** Returns true for lookups by key that nearly every request needs. */
-  private static boolean isShort(Query<?> query) {
+  static boolean isShort(Query<?> query) {
     return query instanceof Query.FindBucket
+        || (query instanceof Query.OfFollower wrapped && wrapped.isShort())
         || query instanceof Query.ReadAccessState
         || query instanceof Query.HeadObject
         || query instanceof Query.ReadObject

@@ -25,6 +25,7 @@ import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.PartitionUse;
 import ninebark.metadata.Query;
+import ninebark.metadata.ReadScope;
 import ninebark.metadata.Reply;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.Upgrade;
@@ -36,6 +37,7 @@ import ninebark.metadata.message.QueryResponseFormat;
 import ninebark.metadata.message.QueryResponseFormat.Response;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.mirror.MemberMirrors;
+import ninebark.metadata.raft.FollowerReads.Answer;
 import ninebark.metadata.raft.ReplicaRole.DataPartition;
 import ninebark.metadata.raft.ReplicaRole.Member;
 import ninebark.metadata.raft.ReplicaRole.Peers;
@@ -55,7 +57,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A standalone replica reads its rows directly: a change is acknowledged after it was applied,
  * so a later query sees it. In a group, a leader first confirms that it still leads, and a follower
- * queries the leader. Threads: safe for any number.
+ * that it has caught up with the leader ({@link FollowerReads}). Threads: safe for any number.
  */
 public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   private static final Logger LOG = LoggerFactory.getLogger(RaftIndex.class);
@@ -73,6 +75,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   private final FreeSpaceGuard freeSpace;
   private final DivergenceCheck divergence;
+  private final FollowerReads followerReads;
   private final Optional<RevertGuard> guard;
   private final IndexMetrics metrics;
 
@@ -112,6 +115,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
             servers.filter(_ -> role instanceof RootPartition),
             this::shrink);
     this.divergence = new DivergenceCheck(this, rows);
+    this.followerReads = new FollowerReads(rows);
     this.batcher =
         new CommandBatcher(
             options.limits(),
@@ -391,6 +395,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     for (var command : commands) {
       featureGate.require(command);
     }
+    ReadScope.forget();
     return batcher.submitAll(commands);
   }
 
@@ -420,15 +425,55 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
     }
     featureGate.require(query);
     long deadline = System.nanoTime() + options.limits().submitTimeout().toNanos();
+    var leader =
+        new Query.Lookups<IOException>() {
+          @Override
+          public <T> T query(Query<T> sent) throws IOException {
+            return LeaderRetry.until(
+                () -> refusesRequests || System.nanoTime() - deadline > 0,
+                sent,
+                member.peers().queries());
+          }
+        };
+    var answer = answerHere(query, deadline, leader);
+    // Another partition may show a request changes that this replica has not applied yet.
+    if (answer.filter(Answer::isOwn).isPresent() && bounds().equals(PartitionBounds.ALL)) {
+      ReadScope.confirm(this);
+    } else {
+      ReadScope.forget();
+    }
+    return answer.isPresent() ? answer.get().result() : leader.query(query);
+  }
+
+  /** Answers a query linearizably; the result is empty if this replica cannot do that now. */
+  private <R> Optional<Answer<R>> answerHere(
+      Query<R> query, long deadlineNanos, Query.Lookups<IOException> leader) throws IOException {
+    boolean mayFollow = role instanceof RootPartition && FollowerReads.canAnswer(query);
+    if (mayFollow && ReadScope.hasConfirmed(this)) {
+      return followerReads.read(query);
+    }
     if (replica.isLeader()) {
       try {
-        return asLeader(deadline, hasSettings -> read(query, hasSettings));
-      } catch (NotLeaderException e) {
+        return Optional.of(
+            new Answer<>(
+                asLeader(List.of(query), deadlineNanos, hasSettings -> read(query, hasSettings)),
+                true));
+      } catch (NotLeaderException _) {
         // Another replica may lead now.
       }
     }
-    return LeaderRetry.until(
-        () -> refusesRequests || System.nanoTime() - deadline > 0, query, member.peers().queries());
+    return mayFollow && isSound()
+        ? followerReads.ask(query, replica.term(), leader)
+        : Optional.empty();
+  }
+
+  /** Returns true unless this replica may have forgotten something, or has a sick drive or link. */
+  private boolean isSound() {
+    return isTrusted
+        && !isReverted()
+        && !hasEntriesThatGroupLost()
+        && !hasFoundDamage()
+        && !health().impaired().containsKey(folder.replica());
   }
 
   private interface Read<T> {
@@ -442,9 +487,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
    * Reads the rows while a majority confirms that this replica leads, and that this process has the
    * newest settings. The result includes everything that was acknowledged before this call.
    */
-  private <T> T asLeader(long deadlineNanos, Read<T> read) throws IOException {
+  private <T> T asLeader(List<? extends Query<?>> queries, long deadlineNanos, Read<T> read)
+      throws IOException {
     long known = role instanceof DataPartition data ? data.root().rows.applied().index() : 0;
-    var claim = member().peers().leaderCheck().begin();
+    var claim = member().peers().leaderCheck().begin(queries);
     rows.awaitApplied(claim.committedIndex(), deadlineNanos);
     T result;
     long newestOfOthers;
@@ -461,6 +507,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
 
   /** Reads the rows, and in a data partition also the settings. */
   private <R> R read(Query<R> query, boolean hasSettings) throws IOException {
+    if (query instanceof Query.OfFollower wrapped) {
+      return typed(
+          query,
+          followerReads.hasCaughtUp(wrapped)
+              ? Optional.empty()
+              : Optional.of(responseTo(QueryFormat.decode(wrapped.query()), hasSettings)));
+    }
     if (query instanceof Query.MeasurePartition measure) {
       return typed(query, rows.query(measure).withMembers(groupMembers()));
     }
@@ -523,8 +576,13 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
       case Query.ReadReplicaDigest own ->
           QueryResponseFormat.encode(own, new Response.Success<>(rows.digest().at(own.logIndex())));
       case Query.ReadReplicaFeatureLevel own -> respondWithLevel(own);
-      case Query.OfRoot<?> _, Query.OfKey<?> _, Query.OfRange<?> _, Query.OfAllPartitions<?> _ ->
-          asLeader(responseDeadline(), hasSettings -> responseTo(query, hasSettings));
+      case Query.OfRoot<?> _,
+          Query.OfKey<?> _,
+          Query.OfRange<?> _,
+          Query.OfAllPartitions<?> _,
+          Query.OfFollower _ ->
+          asLeader(
+              List.of(query), responseDeadline(), hasSettings -> responseTo(query, hasSettings));
     };
   }
 
@@ -542,17 +600,21 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   /** Executes queries of one message; the leader confirms its leadership once for all of them. */
-  private byte[] respondToBatch(List<byte[]> queries) throws IOException {
+  private byte[] respondToBatch(List<byte[]> messages) throws IOException {
+    var queries = new ArrayList<Query<?>>(messages.size());
+    for (var message : messages) {
+      queries.add(QueryFormat.decode(message));
+    }
     return QueryBatchFormat.encode(
-        asLeader(responseDeadline(), hasSettings -> responsesTo(queries, hasSettings)));
+        asLeader(queries, responseDeadline(), hasSettings -> responsesTo(queries, hasSettings)));
   }
 
   /** Executes queries one after the other while they are quick, and the rest in parallel. */
-  private List<byte[]> responsesTo(List<byte[]> queries, boolean hasSettings) throws IOException {
+  private List<byte[]> responsesTo(List<Query<?>> queries, boolean hasSettings) throws IOException {
     var responses = new ArrayList<byte[]>(queries.size());
     long start = System.nanoTime();
     while (responses.size() < queries.size() && System.nanoTime() - start < QUICK_NANOS) {
-      responses.add(responseTo(QueryFormat.decode(queries.get(responses.size())), hasSettings));
+      responses.add(responseTo(queries.get(responses.size()), hasSettings));
     }
     var slow = queries.subList(responses.size(), queries.size());
     if (!slow.isEmpty()) {
@@ -562,10 +624,10 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   }
 
   /** Executes queries so that their reads from the disk overlap. */
-  private List<byte[]> inParallel(List<byte[]> queries, boolean hasSettings) throws IOException {
+  private List<byte[]> inParallel(List<Query<?>> queries, boolean hasSettings) throws IOException {
     var work = new ArrayList<Callable<byte[]>>(queries.size());
     for (var query : queries) {
-      work.add(() -> responseTo(QueryFormat.decode(query), hasSettings));
+      work.add(() -> responseTo(query, hasSettings));
     }
     var responses = new ArrayList<byte[]>(queries.size());
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

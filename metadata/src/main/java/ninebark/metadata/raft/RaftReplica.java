@@ -504,6 +504,10 @@ final class RaftReplica implements AutoCloseable {
     return division.getInfo().isLeaderReady();
   }
 
+  long term() {
+    return division.getInfo().getCurrentTerm();
+  }
+
   /** Returns the replica that leads this partition, as far as this replica knows. */
   Optional<String> leader() {
     return Optional.ofNullable(division.getInfo().getLeaderId()).map(RaftPeerId::toString);

@@ -95,6 +95,9 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
   /** A rename between two partitions may be unfinished even after they were merged. */
   private volatile boolean wasSplit;
 
+  /** True while the rows may have newer bounds than the field. */
+  private volatile boolean areBoundsChanging;
+
   private volatile RocksRowStore store;
   private volatile boolean closed;
 
@@ -189,12 +192,14 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     if (changesBuckets) {
       buckets.beginChange();
     }
+    areBoundsChanging = changes.isChanged(Family.SYSTEM, RowKeys.PARTITION);
     store.write(changes, position);
     if (changesBuckets) {
       buckets.endChange();
     }
-    if (changes.isChanged(Family.SYSTEM, RowKeys.PARTITION)) {
+    if (areBoundsChanging) {
       readBounds();
+      areBoundsChanging = false;
     }
     return splits;
   }
@@ -222,14 +227,14 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
         throw new IOException("the index is closed");
       }
       while (true) {
-        var range = bounds;
+        var range = boundsOfRows();
         if (wasSplit) {
           RenamingException.requireNone(query, store.live(), range);
         }
         boolean isOnly = range.equals(PartitionBounds.ALL) && !(query instanceof Query.OfPartition);
         R result = isOnly ? evaluate(query) : evaluate(range, query);
         // After a split, the new partition may have changed what was read here.
-        if (range.equals(bounds)) {
+        if (range.equals(boundsOfRows())) {
           return result;
         }
       }
@@ -242,6 +247,11 @@ final class ReplicaRows implements MirroredRows, AutoCloseable {
     } finally {
       lock.unlockRead(stamp);
     }
+  }
+
+  /** A reader that has seen a split applied must not take the moved keys for its own. */
+  private PartitionBounds boundsOfRows() {
+    return areBoundsChanging ? PartitionState.boundsOf(store.live()) : bounds;
   }
 
   /** Evaluates a query on one of several partitions. */

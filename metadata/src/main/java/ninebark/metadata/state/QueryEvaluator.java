@@ -216,6 +216,7 @@ public record QueryEvaluator(Rows rows) {
           Query.ReadReplicaRoom _,
           Query.ReadReplicaClock _,
           Query.ReadReplicaDigest _,
+          Query.OfFollower _,
           Query.ReadReplicaAz _ ->
           throw new IllegalArgumentException(
               query + ": must be handled by the replica, not by its rows");

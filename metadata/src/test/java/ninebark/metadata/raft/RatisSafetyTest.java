@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -131,7 +132,7 @@ class RatisSafetyTest {
           public void close() {}
         };
     try {
-      var _ = new LeaderCheck(leader, others, Optional.empty()).begin().await();
+      var _ = new LeaderCheck(leader, others, Optional.empty()).begin(List.of()).await();
       return true;
     } catch (NotLeaderException _) {
       return false;

@@ -33,6 +33,7 @@ enum Correction {
   ONE_ELECTION("ratis/ElectionTimeouts", "elections.isEmpty() &&", ""),
   ONE_CHANGE("raft/IndexMembers", "next.size() == current.size()", "true"),
   CONFIRMED_READS("raft/RaftIndex", "newestOfOthers = claim.await();", "newestOfOthers = 0;"),
+  FOLLOWER_READS("raft/FollowerReads", "&& follower.appliedIndex() >= applied.index()", ""),
   UNKNOWN_CANDIDATE("ratis/Votes", "isMember(candidate) &&", ""),
   NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),

@@ -21,6 +21,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Listing;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Query;
+import ninebark.metadata.ReadScope;
 import ninebark.metadata.VersionListing;
 
 /**
@@ -97,6 +98,8 @@ record MergedListing(
 
   private Page originPage(String prefix, String delimiter, String after) throws IOException {
     var document = origin.list(prefix, delimiter, after);
+    // What the index says about these keys must not be older than the origin's answer.
+    ReadScope.forget();
     var entries = new ArrayList<Listing.Entry>();
     for (var element : document.children()) {
       switch (element.name()) {
