@@ -20,15 +20,18 @@ import ninebark.storagenode.trace.Trace;
  * Reads a range across extents piece by piece; prefetches pieces if memory allows. Pieces that are
  * in memory are read by the caller, others by a thread of their own.
  *
- * <p>It begins with one prefetched piece. In a cluster, that window doubles whenever the caller has
- * had to wait, so it grows until it covers the round trip to the other machines. Further pieces
- * take only the first half of the memory for downloads.
+ * <p>A single server prefetches one piece. A cluster requests the first pieces together, and that
+ * window doubles whenever the caller has had to wait, so it grows until it covers the round trip to
+ * the other machines. Further pieces take only the first half of the memory for downloads.
  *
  * <p>Threads: one; other threads may close pieces.
  */
 final class ExtentReader implements StripeReader {
   /** With pieces of 512 KiB, this allows 330 MB/s at a round trip of 25 ms. */
   private static final int MAX_WINDOW = 16;
+
+  /** A cluster reads an object of up to 2 MiB in one round trip. */
+  private static final int FIRST_REMOTE_WINDOW = 4;
 
   /** The shortest wait for a piece that widens the window. */
   private static final long LONG_WAIT_NANOS = 5_000_000;
@@ -40,7 +43,7 @@ final class ExtentReader implements StripeReader {
   private int offsetInExtent;
   private long left;
   private final ArrayDeque<Prefetch> prefetched = new ArrayDeque<>();
-  private int window = 1;
+  private int window;
   private boolean closed;
 
   /** The current extent; its pieces are fetched one after the other. */
@@ -56,6 +59,7 @@ final class ExtentReader implements StripeReader {
     this.cipher = cipher;
     this.extents = List.copyOf(extents);
     left = length;
+    window = store.disks.areRemote() ? FIRST_REMOTE_WINDOW : 1;
     long skip = offset;
     while (left > 0 && skip >= this.extents.get(extentIndex).length()) {
       skip -= this.extents.get(extentIndex).length();
@@ -72,8 +76,13 @@ final class ExtentReader implements StripeReader {
     if (prefetched.isEmpty() && left == 0) {
       return Optional.empty();
     }
-    var current =
-        prefetched.isEmpty() ? startFetch(SharedBuffer.from(nextPool())) : prefetched.remove();
+    if (prefetched.isEmpty()) {
+      prefetched.add(startFetch(SharedBuffer.from(nextPool())));
+      if (!prefetched.getFirst().fromMemory) {
+        prefetch();
+      }
+    }
+    var current = prefetched.remove();
     long began = System.nanoTime();
     var buffer = await(current);
     if (System.nanoTime() - began >= LONG_WAIT_NANOS && store.disks.areRemote()) {
