@@ -41,7 +41,7 @@ final class OutgoingBody {
    * Pieces that are copied for TLS, if the client's memory allows that. Each is handed to the event
    * loop, which costs as much as encrypting 64 KiB.
    */
-  private static final int MAX_ENCRYPTED_BYTES = 256 * 1024;
+  private static final int MAX_ENCRYPTED_BYTES = 512 * 1024;
 
   /**
    * Bytes that stay queued when a piece is withdrawn. When the client has read them, the rest is
@@ -67,6 +67,9 @@ final class OutgoingBody {
    */
   private boolean isQueueEmpty;
 
+  /** Completes when the socket has taken the last piece that was copied for TLS. */
+  private ChannelFuture lastEncrypted;
+
   /**
    * @param encrypted true if the connection uses TLS, which copies all bytes
    */
@@ -76,6 +79,7 @@ final class OutgoingBody {
     this.config = config;
     this.memory = memory;
     this.encrypted = encrypted;
+    lastEncrypted = channel.newSucceededFuture();
   }
 
   /** Queues the head of a response. It is sent together with the first bytes of the body. */
@@ -117,6 +121,9 @@ final class OutgoingBody {
   int writeZeroCopy(
       ByteBuffer bytes, BooleanSupplier hasWaiters, Runnable release, Runnable meanwhile)
       throws ClientConnectionException {
+    if (encrypted) {
+      return writeEncrypted(bytes, hasWaiters, release);
+    }
     int length = bytes.remaining();
     if (isQueueEmpty) {
       if (writeNow(bytes, release)) {
@@ -131,9 +138,7 @@ final class OutgoingBody {
       }
       return 0;
     }
-    if (encrypted) {
-      return writeEncrypted(bytes, hasWaiters, release, meanwhile);
-    }
+
     var payload = Unpooled.wrappedBuffer(bytes);
     long startedNanos = System.nanoTime();
     var sent = channel.writeAndFlush(payload);
@@ -181,36 +186,39 @@ final class OutgoingBody {
   }
 
   /**
-   * Sends bytes in pieces that are copied, so that the rest can be withdrawn between two pieces.
+   * Sends bytes in pieces that are copied, so that the rest can be withdrawn before each piece. It
+   * does not wait for the last piece, so the caller reads and decrypts further bytes while the
+   * event loop encrypts and sends these.
    *
    * @return the number of bytes withdrawn from the end
    */
-  private int writeEncrypted(
-      ByteBuffer bytes, BooleanSupplier hasWaiters, Runnable release, Runnable meanwhile)
+  private int writeEncrypted(ByteBuffer bytes, BooleanSupplier hasWaiters, Runnable release)
       throws ClientConnectionException {
     try {
       long startedNanos = System.nanoTime();
+      BooleanSupplier mustGiveWay =
+          () -> System.nanoTime() - startedNanos > SHARED_BUFFER_NANOS && hasWaiters.getAsBoolean();
       while (bytes.hasRemaining()) {
+        await(() -> lastEncrypted.isDone() || mustGiveWay.getAsBoolean(), SHARED_BUFFER_NANOS);
+        if (!lastEncrypted.isDone()) {
+          return bytes.remaining();
+        }
+        checkSent(lastEncrypted);
         int most = memory.hasRoom(MAX_ENCRYPTED_BYTES) ? MAX_ENCRYPTED_BYTES : MAX_COPIED_BYTES;
         int length = Math.min(most, bytes.remaining());
         var piece = channel.alloc().directBuffer(length);
         piece.writeBytes(bytes.slice(bytes.position(), length));
         bytes.position(bytes.position() + length);
         memory.reserve(length);
-        channel.writeAndFlush(piece).addListener(sent -> memory.release(length));
-        if (!bytes.hasRemaining()) {
-          meanwhile.run();
-        }
-        await(
-            () ->
-                channel.isWritable()
-                    || (System.nanoTime() - startedNanos > SHARED_BUFFER_NANOS
-                        && hasWaiters.getAsBoolean()),
-            SHARED_BUFFER_NANOS);
-        memory.transferred(length);
-        if (!channel.isWritable()) {
-          return bytes.remaining();
-        }
+        lastEncrypted =
+            channel
+                .writeAndFlush(piece)
+                .addListener(
+                    _ -> {
+                      memory.release(length);
+                      memory.transferred(length);
+                      wake();
+                    });
       }
       return 0;
     } finally {
