@@ -13,8 +13,8 @@ import ninebark.gateway.http.ServerCertificates;
 import ninebark.gateway.protocol.digest.Md5;
 import ninebark.gateway.record.audit.AuditLog;
 import ninebark.gateway.remote.replication.IdentityReplication;
-import ninebark.gateway.remote.replication.ReplicatedBuckets;
 import ninebark.gateway.remote.replication.Replication;
+import ninebark.gateway.remote.replication.SiteUpkeep;
 import ninebark.metadata.RestoreHold;
 import ninebark.metadata.TracedIndex;
 
@@ -26,7 +26,7 @@ final class S3Service {
   private final StoreCore core;
   final Gateway gateway;
   final IdentityReplication identityReplication;
-  final ReplicatedBuckets replicatedBuckets;
+  final SiteUpkeep siteUpkeep;
 
   /**
    * @param drainTimeout returns the time for running requests when the store is closed
@@ -80,9 +80,9 @@ final class S3Service {
     gateway.feeds().add(new ChangeSender(Replication.WORK, copies, core.index(), clock, meters));
     identityReplication =
         resources.add(new IdentityReplication(gateway.identities().shared(), clock));
-    replicatedBuckets =
+    siteUpkeep =
         resources.add(
-            new ReplicatedBuckets(
+            new SiteUpkeep(
                 core.index(),
                 gateway.replicationTargets(),
                 copies,
@@ -93,6 +93,6 @@ final class S3Service {
 
   void start(BooleanSupplier isBackgroundLeader) {
     gateway.startBackgroundWork(isBackgroundLeader);
-    replicatedBuckets.start(core.hold().unlessHeld(RestoreHold.Scope.STORE, isBackgroundLeader));
+    siteUpkeep.start(core.hold().unlessHeld(RestoreHold.Scope.STORE, isBackgroundLeader));
   }
 }

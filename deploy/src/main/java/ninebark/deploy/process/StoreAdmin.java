@@ -286,7 +286,7 @@ final class StoreAdmin {
         new QuotaEndpoints(data.index, buckets, quotas, gateway.identities()).endpoints());
     endpoints.putAll(new OriginEndpoints(data.index, gateway.origins()).endpoints());
     endpoints.putAll(
-        new ReplicateEndpoints(data.index, s3.replicatedBuckets, s3.identityReplication, clock)
+        new ReplicateEndpoints(data.index, s3.siteUpkeep.buckets(), s3.identityReplication, clock)
             .endpoints());
     endpoints.putAll(
         new EventEndpoints(
@@ -417,13 +417,13 @@ final class StoreAdmin {
             s3.audit::failure,
             () -> s3.auditCopies.stream().flatMap(copy -> copy.failure().stream()).toList(),
             () ->
-                Stream.of(gateway.notifications().failures(), s3.replicatedBuckets.failures())
+                Stream.of(gateway.notifications().failures(), s3.siteUpkeep.failures())
                     .flatMap(List::stream)
                     .toList(),
             gateway::deliveryProblems,
             s3.backup::knownStatus,
             s3.tiers::status,
-            s3.replicatedBuckets::sites,
+            s3.siteUpkeep::sites,
             data.time::state,
             failedCommands,
             resources.workers()),

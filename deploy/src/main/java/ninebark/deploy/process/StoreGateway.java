@@ -28,7 +28,7 @@ import ninebark.gateway.record.audit.AuditCopy;
 import ninebark.gateway.record.audit.AuditDestination;
 import ninebark.gateway.record.audit.AuditWriter;
 import ninebark.gateway.remote.replication.IdentityReplication;
-import ninebark.gateway.remote.replication.ReplicatedBuckets;
+import ninebark.gateway.remote.replication.SiteUpkeep;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.gateway.services.declare.DeclaredBuckets;
 import ninebark.gateway.services.declare.DeclaredIdentities;
@@ -63,7 +63,7 @@ final class StoreGateway {
   final List<AuditCopy> auditCopies;
   final Gateway gateway;
   final IdentityReplication identityReplication;
-  final ReplicatedBuckets replicatedBuckets;
+  final SiteUpkeep siteUpkeep;
   final Backup backup;
   final Restores restores;
   final Rehearsals rehearsals;
@@ -88,7 +88,7 @@ final class StoreGateway {
     service = new S3Service(inputs, workers, certificates, md5::open, audit, drainTimeout);
     gateway = service.gateway;
     identityReplication = service.identityReplication;
-    replicatedBuckets = service.replicatedBuckets;
+    siteUpkeep = service.siteUpkeep;
     var identities =
         new GatewayIdentities(
             new IdentityTransfer(gateway.identities(), new SecretBox(data.rootKeys)));

@@ -1,0 +1,219 @@
+package ninebark.gateway.remote.replication;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import ninebark.gateway.events.feed.ChangeSender;
+import ninebark.gateway.http.error.S3Exception;
+import ninebark.gateway.http.xml.XmlElement;
+import ninebark.gateway.s3.targets.ReplicationTarget;
+import ninebark.gateway.s3.targets.ReplicationTargets;
+import ninebark.metadata.Bucket;
+import ninebark.metadata.BucketId;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.snapshot.SnapshotNames;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.background.Worker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The background work of site replication: it replicates new buckets and changed settings, and runs
+ * the comparison of the sites. Threads: safe.
+ */
+public final class SiteUpkeep implements Worker.Owner, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SiteUpkeep.class);
+  private static final int BUCKETS_PAGE = 1_000;
+
+  /**
+   * Time until new buckets and changed settings are replicated; longer with thousands of buckets.
+   */
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** The same after a failure. */
+  private static final Duration LONG_INTERVAL = Duration.ofSeconds(30);
+
+  /**
+   * Some twenty times as long as reading the settings of one bucket takes. Waiting for a target
+   * does not count: it needs no processor.
+   */
+  private static final Duration PAUSE_PER_BUCKET = Duration.ofMillis(2);
+
+  private final Index index;
+  private final ReplicationTargets targets;
+  private final Replication replication;
+  private final IdentityReplication identities;
+
+  private final ReplicatedBuckets buckets;
+  private final AntiEntropy antiEntropy;
+  private final ReplicationReports reports;
+  private final BackgroundLoop loop =
+      new BackgroundLoop("replication of new buckets", Cost.CONSTANT, INTERVAL, this::run);
+
+  /** Written before the loop starts. */
+  private BooleanSupplier isBackgroundLeader = () -> false;
+
+  /**
+   * @param replication sends the changes
+   * @param identities are replicated with all buckets
+   */
+  public SiteUpkeep(
+      Index index,
+      ReplicationTargets targets,
+      Replication replication,
+      IdentityReplication identities,
+      InstantSource clock,
+      MeterRegistry meters) {
+    this.index = index;
+    this.targets = targets;
+    this.replication = replication;
+    this.identities = identities;
+    this.buckets = new ReplicatedBuckets(index, targets, replication, identities);
+
+    this.antiEntropy = new AntiEntropy(index, targets, replication, identities, clock, meters);
+    this.reports = new ReplicationReports(index, identities, antiEntropy, targets);
+  }
+
+  /**
+   * Starts to replicate new buckets and changed settings.
+   *
+   * @param isBackgroundLeader returns true while this process does so
+   */
+  public void start(BooleanSupplier isBackgroundLeader) {
+    this.isBackgroundLeader = isBackgroundLeader;
+    identities.start(isBackgroundLeader);
+    reports.start(isBackgroundLeader);
+    antiEntropy.start(isBackgroundLeader);
+    loop.start();
+  }
+
+  public ReplicatedBuckets buckets() {
+    return buckets;
+  }
+
+  /** Returns the failures of replication, at whichever gateway runs it. */
+  public List<ChangeSender.Failure> failures() {
+    try {
+      return ReplicationReports.read(index).failures();
+    } catch (IOException offline) {
+      return List.of();
+    }
+  }
+
+  /** Returns the state of each second site; none if the index is offline. */
+  public List<SiteStatus> sites() {
+    try {
+      return SiteStatus.all(index);
+    } catch (IOException offline) {
+      return List.of();
+    }
+  }
+
+  private Duration run() throws IOException, InterruptedException {
+    boolean hasSucceeded = true;
+    var all = new HashMap<String, ReplicationTarget>();
+    var others = new ArrayList<Bucket>();
+    var from = new BucketId(0);
+    var page = List.<Bucket>of();
+    do {
+      if (!isBackgroundLeader.getAsBoolean()) {
+        return INTERVAL;
+      }
+      page = index.query(new Query.ListAllBuckets(from, BUCKETS_PAGE));
+      for (var bucket : page) {
+        from = new BucketId(bucket.id().value() + 1);
+        if (bucket.isReplicated()) {
+          hasSucceeded &= copySettings(bucket, all);
+        }
+        if (!bucket.name().equals(SnapshotNames.BUCKET) && !bucket.isHeld()) {
+          others.add(bucket);
+        }
+      }
+    } while (page.size() == BUCKETS_PAGE);
+    identities.set(all.values());
+    if (!all.isEmpty()) {
+      for (var bucket : others) {
+        hasSucceeded &= startNew(bucket, all);
+      }
+    }
+    var least = hasSucceeded ? INTERVAL : LONG_INTERVAL;
+    var pause = PAUSE_PER_BUCKET.multipliedBy(others.size());
+    return pause.compareTo(least) > 0 ? pause : least;
+  }
+
+  /**
+   * @param all receives the targets that take all buckets, by their places
+   * @return as {@link Replication#copySettings}
+   */
+  private boolean copySettings(Bucket bucket, Map<String, ReplicationTarget> all)
+      throws IOException, InterruptedException {
+    boolean hasSucceeded = true;
+    var active = new HashMap<String, XmlElement>();
+    buckets.rules(bucket, _ -> true).forEach(rule -> active.put(rule.target(), rule.element()));
+    for (var target : targets.of(bucket.id())) {
+      var rule = Optional.ofNullable(active.get(target.arn()));
+      if (rule.isPresent()) {
+        // The rules of S3's clients replicate only objects.
+        if (rule.get().optional("ID").filter(ReplicatedBuckets.REPLICA_RULE::equals).isPresent()
+            && !bucket.isHeld()) {
+          hasSucceeded &= replication.copySettings(bucket, target);
+        }
+        if (target.takesAll()) {
+          all.put(target.place(), target);
+        }
+      }
+    }
+    return hasSucceeded;
+  }
+
+  /**
+   * Replicates a bucket that is newer than the site replication, and was never excluded.
+   *
+   * @return false if that failed
+   */
+  private boolean startNew(Bucket bucket, Map<String, ReplicationTarget> all) throws IOException {
+    boolean hasSucceeded = true;
+    var known =
+        targets.of(bucket.id()).stream()
+            .map(ReplicationTarget::place)
+            .collect(Collectors.toUnmodifiableSet());
+    for (var place : all.entrySet()) {
+      if (!known.contains(place.getKey())) {
+        try {
+          var _ = buckets.start(bucket, place.getValue().of(bucket.name().value()), false);
+          LOG.info("bucket {}: is replicated to {} too", bucket.name(), place.getKey());
+        } catch (IOException | S3Exception refused) {
+          LOG.warn(
+              "bucket {}: is not replicated to {}: {}",
+              bucket.name(),
+              place.getKey(),
+              refused + "");
+          hasSucceeded = false;
+        }
+      }
+    }
+    return hasSucceeded;
+  }
+
+  @Override
+  public List<Worker> workers() {
+    return Worker.Owner.all(() -> List.of(loop), reports, antiEntropy);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+    antiEntropy.close();
+    reports.close();
+  }
+}
