@@ -24,9 +24,13 @@ public final class GaloisField {
         power ^= POLYNOMIAL;
       }
     }
+    // Until a class is initialized, the JVM resolves its static fields again at each access.
+    int[] log = LOG;
+    int[] exp = EXP;
     for (int a = 1; a < 256; a++) {
+      byte[] row = PRODUCTS[a];
       for (int b = 1; b < 256; b++) {
-        PRODUCTS[a][b] = (byte) EXP[LOG[a] + LOG[b]];
+        row[b] = (byte) exp[log[a] + log[b]];
       }
     }
   }
