@@ -20,7 +20,13 @@ final class FieldsCodec implements ValueCodec {
   private final String name;
   private final Field[] fields;
 
-  private final MethodHandle constructor;
+  private final Class<?> raw;
+
+  /**
+   * Null until the first record is read, because the JVM generates several classes for this handle,
+   * and a start reads few kinds of records. Threads that race create equivalent handles.
+   */
+  private volatile MethodHandle constructor;
 
   /** The number of fields of the first version, which are always written. */
   private final int requiredCount;
@@ -42,20 +48,16 @@ final class FieldsCodec implements ValueCodec {
   }
 
   FieldsCodec(Type type) {
-    var raw = ValueCodecs.raw(type);
+    raw = ValueCodecs.raw(type);
     var bindings = BoundType.bindings(type);
     var components = raw.getRecordComponents();
-    var types = Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+
     name = raw.getSimpleName();
     fields = new Field[components.length];
     int first = 0;
     try {
       var lookup = MethodHandles.privateLookupIn(raw, LOOKUP);
-      constructor =
-          lookup
-              .findConstructor(raw, methodType(void.class, types))
-              .asSpreader(Object[].class, types.length)
-              .asType(methodType(Object.class, Object[].class));
+
       for (int at = 0; at < fields.length; at++) {
         var component = components[at];
         int level = ValueCodecs.level(component.getAnnotation(Since.class));
@@ -107,8 +109,9 @@ final class FieldsCodec implements ValueCodec {
     for (int at = 0; at < values.length; at++) {
       values[at] = at < count ? fields[at].codec.read(from) : fields[at].absent;
     }
+    var create = constructor();
     try {
-      return (Object) constructor.invokeExact(values);
+      return (Object) create.invokeExact(values);
     } catch (RuntimeException e) {
       throw new RecordDecodingException(name + ": " + Failures.describe(e), e);
     } catch (Error e) {
@@ -116,5 +119,27 @@ final class FieldsCodec implements ValueCodec {
     } catch (Throwable e) {
       throw new IllegalStateException("record constructor failed", e);
     }
+  }
+
+  /** Returns a handle that takes the values of all fields as an array. */
+  private MethodHandle constructor() {
+    var known = constructor;
+    if (known == null) {
+      var types =
+          Arrays.stream(raw.getRecordComponents())
+              .map(RecordComponent::getType)
+              .toArray(Class<?>[]::new);
+      try {
+        known =
+            MethodHandles.privateLookupIn(raw, LOOKUP)
+                .findConstructor(raw, methodType(void.class, types))
+                .asSpreader(Object[].class, types.length)
+                .asType(methodType(Object.class, Object[].class));
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException(raw + ": found no canonical constructor", e);
+      }
+      constructor = known;
+    }
+    return known;
   }
 }
