@@ -32,6 +32,7 @@ if [ "$1" -gt 1 ]; then /usr/lib/ninebark/lib/prepare upgrade; else /usr/lib/nin
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl disable --now --quiet ninebark.service; fi
+if [ "$1" = 0 ]; then rm -f /usr/lib/ninebark/lib/ninebark-commands.aot*; fi
 
 %postun
 if [ "$1" = 0 ]; then rm -rf /var/cache/ninebark; fi

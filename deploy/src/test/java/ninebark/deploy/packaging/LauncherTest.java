@@ -6,15 +6,18 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import ninebark.deploy.fixture.Await;
 import ninebark.deploy.fixture.Program;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launchers of the packages and of a source tree, with scripts in place of what they run. */
@@ -26,14 +29,20 @@ class LauncherTest {
       #!/bin/sh
       for argument; do
         case $argument in
-          -XX:AOTCacheOutput=*)
-            echo "Upload a file, as user '${NINEBARK_ACCESS_KEY:-}' in '${MINIO_VOLUMES:-}'" > recorded
-            trap 'echo classes > "${argument#*=}"; exit' TERM
-            cat recorded
-            while sleep 0.1; do :; done ;;
+          -XX:AOTConfiguration=*) recording=${argument#*=} ;;
+          -XX:AOTCache=*) cache=${argument#*=} ;;
         esac
       done
-      echo "started as user '${NINEBARK_ACCESS_KEY:-}' with $*"
+      case $* in
+        *AOTMode=create*) exec cp "$recording" "$cache" ;;
+        *AOTMode=record*' status '*) echo 'classes of a command' > "$recording"; exit ;;
+        *' server --config '*)
+          echo "Upload a file, as user '${NINEBARK_ACCESS_KEY:-}' in '${MINIO_VOLUMES:-}'" > recorded
+          trap 'echo classes > "${recording:-/dev/null}"; exit' TERM
+          cat recorded
+          while sleep 0.1; do :; done ;;
+      esac
+      echo "started as user '${NINEBARK_ACCESS_KEY:-}' with $* and $MALLOC_ARENA_MAX arenas"
       [ ! -e wait ] || exec sleep 60
       """;
 
@@ -57,6 +66,7 @@ class LauncherTest {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   @TempDir Path folder;
+  private Path launcherFile = Path.of("package/ninebark").toAbsolutePath();
 
   @Test
   void a_start_is_recorded_without_the_keys_and_folders_in_the_environment() throws Exception {
@@ -77,7 +87,7 @@ class LauncherTest {
       Await.await(
           DEADLINE, () -> Files.readString(folder.resolve("output")).contains("started as"));
       assertThat(folder.resolve("ninebark.aot")).doesNotExist();
-      Await.await(DEADLINE, () -> Files.exists(folder.resolve("ninebark.aot")));
+      Await.await(DEADLINE, () -> Files.exists(folder.resolve("ninebark-commands.aot")));
       assertThat(folder.resolve("ninebark.aot")).hasContent("classes");
       assertThat(server.isAlive()).isTrue();
     } finally {
@@ -93,6 +103,74 @@ class LauncherTest {
     assertThat(cache).hasContent("old");
     assertThat(launch("make-cache").waitFor()).isZero();
     assertThat(cache).hasContent("classes");
+  }
+
+  @Test
+  void commands_use_a_cache_of_their_own_as_long_as_it_fits_the_jar() throws Exception {
+    var cache = folder.resolve("ninebark-commands.aot");
+    assertThat(output("make-cache")).isEmpty();
+    assertThat(cache).hasContent("classes of a command");
+    assertThat(output("status")).contains("-XX:AOTCache=" + cache);
+
+    Files.setLastModifiedTime(folder.resolve("ninebark.jar"), FileTime.fromMillis(0));
+    assertThat(output("status")).doesNotContain("AOTCache");
+  }
+
+  @Test
+  void root_leaves_the_temporary_store_and_the_folder_of_a_service_to_its_user() throws Exception {
+    var service = Files.createDirectory(folder.resolve("service"));
+    Files.createSymbolicLink(folder.resolve("ninebark.aot"), service.resolve("ninebark.aot"));
+    script("id", "echo 0");
+    script("stat", "echo 990:991");
+    script("chown", "true");
+    script("setpriv", "echo \"$*\" >> unprivileged; shift 5; exec \"$@\"");
+
+    assertThat(output("make-cache")).isEmpty();
+
+    assertThat(Files.readAllLines(folder.resolve("unprivileged")))
+        .singleElement()
+        .asString()
+        .startsWith("--reuid 990 --regid 991")
+        .contains(" server ");
+    assertThat(service).isEmptyDirectory();
+    assertThat(folder.resolve("ninebark-commands.aot")).hasContent("classes of a command");
+  }
+
+  /** The limits are files of the control groups above that of the server, in version 1 or 2. */
+  @ParameterizedTest
+  @CsvSource({
+    "2, 256, '', 8192, 160, 1",
+    "4, 8, '', 2048, 320, 2",
+    "64, 256, '', 8192, 2730, 4",
+    "64, 2, '', 512, 170, 1",
+    "64, 256, memory.max=max;cpu.max=max 100000, 8192, 2730, 4",
+    "64, 256, memory.max=4294967296, 1024, 341, 2",
+    "64, 256, cpu.max=250000 100000, 8192, 240, 1",
+    "64, 256, memory/memory.limit_in_bytes=4294967296, 1024, 341, 2",
+    "64, 256, cpu/cpu.cfs_quota_us=50000;cpu/cpu.cfs_period_us=100000, 8192, 160, 1",
+    "64, 256, cpu/cpu.cfs_quota_us=-1;cpu/cpu.cfs_period_us=100000, 8192, 2730, 4"
+  })
+  void the_settings_follow_the_cores_within_the_memory(
+      int cores, int memoryGib, String limits, int heapMib, int youngMib, int arenas)
+      throws Exception {
+    launcherFile =
+        Files.writeString(
+            folder.resolve("launcher"),
+            Files.readString(launcherFile).replaceAll("/proc/(self/)?|/sys/fs/cgroup", "./"));
+    script("nproc", "echo " + cores);
+    Files.writeString(folder.resolve("meminfo"), "MemTotal: " + (memoryGib << 20) + " kB\n");
+    Files.writeString(folder.resolve("cgroup"), "2:cpu,cpuacct:/pod\n1:memory:/pod\n0::/pod\n");
+    for (var limit : Pattern.compile("([^;]+)=([^;]+)").matcher(limits).results().toList()) {
+      var file = folder.resolve(limit.group(1));
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, limit.group(2) + "\n");
+    }
+
+    assertThat(output("recover"))
+        .contains(
+            "-Xmx" + heapMib + "m",
+            "-XX:MaxNewSize=" + youngMib + "m",
+            "and " + arenas + " arenas");
   }
 
   @Test
@@ -138,6 +216,16 @@ class LauncherTest {
     assertThat(launcher.waitFor()).isZero();
   }
 
+  private void script(String name, String line) throws IOException {
+    var file = Files.writeString(folder.resolve(name), "#!/bin/sh\n" + line + "\n");
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+  }
+
+  private String output(String command) throws Exception {
+    assertThat(launch(command).waitFor()).isZero();
+    return Files.readString(folder.resolve("output"));
+  }
+
   private Process launch(String command) throws IOException {
     var java = folder.resolve("java");
     if (Files.notExists(java)) {
@@ -146,7 +234,7 @@ class LauncherTest {
       Files.createFile(folder.resolve("ninebark.jar"));
     }
     var line = new ArrayList<>(List.of(command.split(" ", -1)));
-    line.addFirst(Path.of("package/ninebark").toAbsolutePath().toString());
+    line.addAll(0, List.of("sh", launcherFile.toString()));
     var launcher =
         new ProcessBuilder(line)
             .directory(folder.toFile())
@@ -157,6 +245,8 @@ class LauncherTest {
     launcher.environment().put("NINEBARK_ACCESS_KEY", "operator");
     launcher.environment().put("NINEBARK_SECRET_KEY", "secret");
     launcher.environment().put("MINIO_VOLUMES", "/drives");
+    launcher.environment().put("PATH", folder + ":" + System.getenv("PATH"));
+    launcher.environment().keySet().removeAll(List.of("MALLOC_ARENA_MAX", "NINEBARK_JAVA_OPTS"));
     return launcher.start();
   }
 

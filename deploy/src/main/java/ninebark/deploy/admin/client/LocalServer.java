@@ -16,7 +16,6 @@ import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.gateway.client.ClientKey;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Folders;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -38,7 +37,6 @@ public record LocalServer(
   /** Name of the file in the data folder. */
   public static final String FILE = "admin.key";
 
-  private static final Logger LOG = LoggerFactory.getLogger(LocalServer.class);
   private static final String SEPARATOR = "=";
 
   /** Returns the address at which clients on this machine reach a listener. */
@@ -61,7 +59,10 @@ public record LocalServer(
         return read(file).key();
       }
     } catch (IOException damaged) {
-      LOG.info("{}: replaced, because it is damaged", file, damaged);
+      // The logger is no constant, because each command would then read the configuration of the
+      // log.
+      LoggerFactory.getLogger(LocalServer.class)
+          .info("{}: replaced, because it is damaged", file, damaged);
     }
     return RootCredentials.generate().clientKey();
   }
