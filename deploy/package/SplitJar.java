@@ -1,3 +1,5 @@
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,10 +28,10 @@ final class SplitJar {
       Map.of(
           "linux-x86_64",
           Pattern.compile(
-              ".*(rocksdbjni-linux64|linux/x86_64/glibc/.*|linux/amd64/.*|linux[_-]x86_64|epoll_x86_64)\\.so"),
+              ".*(rocksdbjni-linux64|linux/x86_64/glibc/.*|linux/amd64/.*|Linux/x86_64/.*|linux[_-]x86_64|epoll_x86_64)\\.so"),
           "linux-aarch64",
           Pattern.compile(
-              ".*(rocksdbjni-linux-aarch64|linux/armv8/glibc/.*|linux/aarch64/.*|linux[_-]aarch_64|epoll_aarch_64)\\.so"));
+              ".*(rocksdbjni-linux-aarch64|linux/armv8/glibc/.*|[Ll]inux/aarch64/.*|linux[_-]aarch_64|epoll_aarch_64)\\.so"));
 
   private static final List<String> REQUIRED =
       List.of(
@@ -37,6 +39,7 @@ final class SplitJar {
           "libconscrypt_openjdk_jni",
           "libaws-crt-jni",
           "libzstd-jni",
+          "libsnappyjava",
           "libnetty_tcnative",
           "libnetty_transport_native_epoll");
 
@@ -67,6 +70,10 @@ final class SplitJar {
           Files.write(folder.resolve(name), jar.getInputStream(entry).readAllBytes());
         }
       }
+      // Unlike the other libraries, Snappy looks outside of the jar only if it is told to.
+      var settings = new ZipEntry("org-xerial-snappy.properties");
+      settings.setTimeLocal(jar.getEntry("META-INF/MANIFEST.MF").getTimeLocal());
+      copy(settings, "org.xerial.snappy.use.systemlib=true\n".getBytes(US_ASCII), output);
     }
     for (var name : REQUIRED) {
       if (libraries.stream().noneMatch(each -> each.startsWith(name))) {

@@ -56,6 +56,29 @@ class PackageIT {
     assertThat(Program.run(version, Duration.ofMinutes(5))).contains("sun.jnu.encoding = UTF-8");
   }
 
+  /** Loads the native library that compresses inventories in Parquet. */
+  static final class SnappyProgram {
+    private SnappyProgram() {}
+
+    public static void main(String[] arguments) throws Exception {
+      Class.forName("org.xerial.snappy.Snappy");
+      System.out.println("Snappy is loaded");
+    }
+  }
+
+  @Test
+  void packaged_files_load_snappy_without_a_temporary_folder() throws Exception {
+    var java =
+        new ProcessBuilder(
+            files.resolve("lib/runtime/bin/java").toString(),
+            "-Djava.library.path=" + files.resolve("lib/native"),
+            "-Djava.io.tmpdir=/proc/nonexistent",
+            "-cp",
+            files.resolve("lib/ninebark.jar") + ":target/test-classes",
+            SnappyProgram.class.getName());
+    assertThat(Program.run(java, Duration.ofMinutes(5))).contains("Snappy is loaded");
+  }
+
   @Test
   void packaged_files_compute_durability() throws Exception {
     assertThat(run("durability --scheme rs:6,2 --repair 6h")).contains("RS(6,2): 9.4 nines");
