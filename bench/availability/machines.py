@@ -3,9 +3,11 @@ import contextlib
 import itertools
 import os
 import pathlib
+import shutil
 import signal
 import struct
 import subprocess
+import sys
 import threading
 import time
 
@@ -53,6 +55,28 @@ def until(condition, seconds, required=None):
             return None
         time.sleep(0.3)
     return now() - began
+
+
+def require(*programs):
+    """Ends the run unless it has what the machines need, and these further programs."""
+    missing = ["root"] * (os.geteuid() != 0) + [name for name in ("gcc", "pkg-config", "nft", "ip", *programs) if not shutil.which(name)]
+    if missing:
+        sys.exit(f"this benchmark needs {', '.join(missing)}")
+
+
+def enter_namespaces():
+    """Starts this program again as the first process of new namespaces."""
+    environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+    command = ["unshare", "--net", "--mount", "--pid", "--kill-child", "--mount-proc", sys.executable, "-uB", *sys.argv]
+    os.execvpe("unshare", command, {**environment, "BENCHMARK_INSIDE": "1"})
+
+
+def is_inside():
+    return os.getpid() == 1 and "BENCHMARK_INSIDE" in os.environ
+
+
+def build_devices():
+    sh(f"gcc -O2 -o gray-devices {pathlib.Path(__file__).with_name('gray-devices.c')} $(pkg-config --cflags --libs fuse3)")
 
 
 def control(name, micros):

@@ -133,6 +133,6 @@ def table(folder):
     return "\n".join(lines)
 
 
-def publish(folder, page):
-    before, rest = page.read_text().split(BEGIN)
-    page.write_text(f"{before}{BEGIN}\n\n{table(folder)}\n\n{rest[rest.index(END):]}")
+def replace_part(page, begin, text):
+    before, rest = page.read_text().split(begin)
+    page.write_text(f"{before}{begin}\n\n{text}\n\n{rest[rest.index(END):]}")

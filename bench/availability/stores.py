@@ -12,6 +12,12 @@ from machines import DATA_DRIVES, MACHINES, drive, inner, on, sh, spawn, until
 HEALTH_TIMEOUT = 2
 
 
+def version(store, checkout=None):
+    if store == "ninebark":
+        return "commit " + sh(f"git -C {checkout} rev-parse --short HEAD 2>/dev/null || echo unknown").strip()
+    return re.search(r"RELEASE\S+|\d+\.\d+\.\d+|git:\w+|$", sh(f"{store} --version"))[0] or "unknown version"
+
+
 class Store:
     index_drive, warm_seconds, last_victim, is_split = "index", 2, None, False
 

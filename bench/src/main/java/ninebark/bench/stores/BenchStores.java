@@ -56,10 +56,6 @@ public abstract class BenchStores implements Callable<Integer> {
   private static final Path NUMBERS = Path.of("bench/NUMBERS.md");
   private static final Path CHART = Path.of("deploy/docs/images/stores.svg");
 
-  /** The pages that show the chart and link to the numbers. */
-  static final List<Path> SUMMARIES =
-      List.of(Path.of("README.md"), Path.of("deploy/docs/start/COMPARISON.md"));
-
   @Spec private CommandSpec spec;
 
   @Option(
@@ -187,7 +183,7 @@ public abstract class BenchStores implements Callable<Integer> {
       names = "--publish",
       description =
           "In the top folder of a source tree: write all results of the folder into"
-              + " bench/NUMBERS.md, and the chart that README.md shows.")
+              + " bench/NUMBERS.md, and the chart that it shows.")
   private boolean publish;
 
   private final long startNanos = System.nanoTime();
@@ -351,10 +347,7 @@ public abstract class BenchStores implements Callable<Integer> {
     if (publish) {
       Files.writeString(CHART, chart);
       GeneratedPart.of(NUMBERS, GeneratedPart.STORES).replace(tables.page(chartLink(NUMBERS)));
-      for (var summary : SUMMARIES) {
-        GeneratedPart.of(summary, GeneratedPart.STORES).replace(tables.summary(chartLink(summary)));
-      }
-      out().printf("Published %s, %s and the pages that show it.%n", NUMBERS, CHART);
+      out().printf("Published %s and %s.%n", NUMBERS, CHART);
     }
     var rough = tables.roughLoads().stream().map(StoreLoad::name).collect(Collectors.joining("|"));
     if (!rough.isEmpty()) {

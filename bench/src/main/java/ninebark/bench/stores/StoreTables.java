@@ -27,25 +27,6 @@ record StoreTables(Results results) {
         .formatted(circumstances(), image(chart), descriptions(), tables());
   }
 
-  /** Returns three rates of this build and the chart, for pages that link to all numbers. */
-  String summary(String chart) {
-    var headline =
-        Stream.of("put-4k", "get-4k", "get-1m")
-            .map(StoreLoad::named)
-            .flatMap(
-                load ->
-                    results
-                        .of(load, ComparedStore.NINEBARK)
-                        .flatMap(result -> result.median(Figure.RATE))
-                        .map(
-                            rate ->
-                                "%s: **%s%s**. "
-                                    .formatted(load.title(), Range.number(rate), load.unit()))
-                        .stream())
-            .collect(Collectors.joining());
-    return "\n%s\n%s\nMeasured %s.\n\n".formatted(image(chart), headline.strip(), circumstances());
-  }
-
   private static String image(String chart) {
     return "![Rates of Ninebark and other stores under each load](%s)\n".formatted(chart);
   }

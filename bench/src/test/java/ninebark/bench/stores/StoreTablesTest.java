@@ -82,8 +82,6 @@ class StoreTablesTest {
         .contains("| PUT 4 KiB, 64 clients | 5,010/s (4,900 to 5,200) |")
         .contains("| PUT 4 KiB, 64 clients | 1.5, 20 |")
         .contains("| PUT 4 KiB, 64 clients | 0.200 |");
-    assertThat(new StoreTables(results).summary("chart.svg"))
-        .contains("(chart.svg)", "PUT 4 KiB, 64 clients: **5,010/s**.", "Measured today.");
   }
 
   @Test
@@ -241,13 +239,9 @@ class StoreTablesTest {
   }
 
   @Test
-  void all_published_pages_have_a_place_for_the_numbers() throws IOException {
+  void the_published_page_has_a_place_for_the_numbers() throws IOException {
     assertThat(Files.readString(Path.of("NUMBERS.md")))
         .containsSubsequence(
             GeneratedPart.STORES, GeneratedPart.END, GeneratedPart.CODECS, GeneratedPart.END);
-    for (var page : BenchStores.SUMMARIES) {
-      assertThat(Files.readString(Path.of("..").resolve(page)))
-          .containsSubsequence(GeneratedPart.STORES, GeneratedPart.END);
-    }
   }
 }

@@ -20,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchStoresIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(20);
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final List<String> PAGES =
-      List.of("README.md", "bench/NUMBERS.md", "deploy/docs/start/COMPARISON.md");
 
   @TempDir Path folder;
 
@@ -40,10 +38,8 @@ class BenchStoresIT {
       ClientTools.require(program, !shell("command -v " + program + " || true").isBlank());
     }
     Files.createDirectories(folder.resolve("deploy/docs/images"));
-    for (var page : PAGES) {
-      Files.createDirectories(folder.resolve(page).getParent());
-      Files.copy(ROOT.resolve(page), folder.resolve(page));
-    }
+    Files.createDirectories(folder.resolve("bench"));
+    Files.copy(ROOT.resolve("bench/NUMBERS.md"), folder.resolve("bench/NUMBERS.md"));
     var bench =
         "\"$NINEBARK\" bench stores --dir run --first-warmup 1s --warmup 100ms --duration 100ms"
             + " --rounds 1 --objects 200 ";
@@ -63,8 +59,6 @@ class BenchStoresIT {
     assertThat(page)
         .as("the sections after the generated part stay as they were")
         .endsWith(original.substring(original.indexOf("## Erasure codecs")));
-    assertThat(Files.readString(folder.resolve("README.md")))
-        .contains("(deploy/docs/images/stores.svg)");
     assertThat(Files.readString(folder.resolve("deploy/docs/images/stores.svg")))
         .contains("Garage", "SeaweedFS");
     assertThat(folder.resolve("run/logs/server-garage.log")).exists();
