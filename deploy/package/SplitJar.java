@@ -70,7 +70,7 @@ final class SplitJar {
           Files.write(folder.resolve(name), jar.getInputStream(entry).readAllBytes());
         }
       }
-      // Unlike the other libraries, Snappy looks outside of the jar only if it is told to.
+      // Unlike the other libraries, Snappy looks outside of the jar only with this setting.
       var settings = new ZipEntry("org-xerial-snappy.properties");
       settings.setTimeLocal(jar.getEntry("META-INF/MANIFEST.MF").getTimeLocal());
       copy(settings, "org.xerial.snappy.use.systemlib=true\n".getBytes(US_ASCII), output);

@@ -15,7 +15,8 @@ import ninebark.metadata.raft.ProbeDelay.Reading;
  * a majority of the group is much better off. So nothing is impaired if all drives are slow, if all
  * machines are overloaded, or if the group cannot do without the member.
  *
- * @param servers the last report of each member that has ever sent one, by its id
+ * @param servers the last report of each member that has ever sent one, and of the leader, by its
+ *     id
  * @param current the members whose reports are recent; only they count towards a majority
  */
 record GroupHealth(int memberCount, Map<String, Server> servers, Set<String> current) {

@@ -86,6 +86,7 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
     final ProbeDelay delay = new ProbeDelay();
     volatile Optional<GroupHealth.Server> report = Optional.empty();
     volatile long reportNanos;
+    volatile String address = "";
 
     void finish(Optional<ProbeReply> reply, Throwable failure) {
       if (failure != null) {
@@ -140,14 +141,23 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
     if (drive.begin(System.nanoTime())) {
       driveThread.execute(isStalled ? drive::fail : this::probeDrive);
     }
-    var configuration = root.getRaftConf();
-    links.keySet().removeIf(id -> configuration.getPeer(RaftPeerId.valueOf(id)) == null);
-    for (var peer : configuration.getAllPeers()) {
+    probeLinks();
+    return INTERVAL;
+  }
+
+  /** A leader stays among the probed servers while it removes itself, because it may hang then. */
+  private void probeLinks() {
+    var probed = new HashSet<String>();
+    successions.values().forEach(each -> each.leader().ifPresent(id -> probed.add(id.toString())));
+    for (var peer : root.getRaftConf().getAllPeers()) {
       if (!peer.getId().equals(root.getId())) {
-        probe(links.computeIfAbsent(peer.getId().toString(), _ -> new Link()), peer.getAddress());
+        var id = peer.getId().toString();
+        probed.add(id);
+        links.computeIfAbsent(id, _ -> new Link()).address = peer.getAddress();
       }
     }
-    return INTERVAL;
+    links.keySet().retainAll(probed);
+    links.values().forEach(this::probe);
   }
 
   private void measureLoad() {
@@ -160,15 +170,15 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
     busyNanos = faded + Math.clamp(late, 0, INTERVAL.toNanos() / 2);
   }
 
-  private void probe(Link link, String address) {
+  private void probe(Link link) {
     if (link.delay.begin(System.nanoTime())) {
       var _ =
-          ProbeReply.request(connections, address)
+          ProbeReply.request(connections, link.address)
               .whenComplete(
                   (reply, failure) -> {
                     link.finish(reply, failure);
                     if (failure == null && link.delay.isSuspect() && links.containsValue(link)) {
-                      probe(link, address);
+                      probe(link);
                     }
                   });
     }
@@ -228,6 +238,14 @@ final class HealthMonitor implements ServerFitness, AutoCloseable {
         }
       }
     }
+    Optional.ofNullable(successions.get(replica.getMemberId().getGroupId().getUuid()))
+        .flatMap(Succession::leader)
+        .map(RaftPeerId::toString)
+        .ifPresent(
+            id ->
+                Optional.ofNullable(links.get(id))
+                    .flatMap(link -> link.report)
+                    .ifPresent(report -> servers.put(id, report)));
     return new GroupHealth(members.size(), servers, current);
   }
 

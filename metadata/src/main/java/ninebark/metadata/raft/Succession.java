@@ -42,11 +42,16 @@ final class Succession {
   private long lastApplied;
 
   /** The last leader that this replica has known. */
-  private Optional<RaftPeerId> leader = Optional.empty();
+  private volatile Optional<RaftPeerId> leader = Optional.empty();
 
   Succession(RaftServer.Division replica, HostedGroups groups) {
     this.replica = replica;
     this.groups = groups;
+  }
+
+  /** Returns the last known leader, which may no longer be a member. Threads: any. */
+  Optional<RaftPeerId> leader() {
+    return leader;
   }
 
   RaftServer.Division replica() {

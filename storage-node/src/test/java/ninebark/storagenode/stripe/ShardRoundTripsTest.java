@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** No disk answers before all bytes were requested, so a second round trip would wait in vain. */
+/** No disk answers before all bytes were requested, so a second round trip would time out. */
 @Tag("gate")
 class ShardRoundTripsTest {
   private static final int LENGTH = 1 << 20;

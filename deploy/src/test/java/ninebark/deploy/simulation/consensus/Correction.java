@@ -39,6 +39,7 @@ enum Correction {
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
   LOST_REPLY("ratis/ResendingAppender", "&& isIdle()", "&& false"),
   CHUNK_ORDER("ratis/IncomingSnapshots", "chunk.getRequestIndex() != nextChunk", "false"),
+  REMOVED_LEADER("raft/Succession", "return leader;", "return Optional.empty();"),
   FORMER_MEMBER(
       "raft/PartitionFolders",
       "ReplicaResync.join(empty, standing);",
