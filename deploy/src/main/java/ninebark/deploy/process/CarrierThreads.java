@@ -1,7 +1,11 @@
 package ninebark.deploy.process;
 
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import jdk.management.VirtualThreadSchedulerMXBean;
@@ -15,6 +19,9 @@ import jdk.management.VirtualThreadSchedulerMXBean;
  * not resolve this (JEP 491, "Future Work"): a process with two processors would stand still for
  * ever, most likely with its first requests.
  *
+ * <p>Carriers that are merely busy get only a few more. Dozens of them would take the processors
+ * from the JVM's compilers, and the slow code would then keep them busy.
+ *
  * <p>Threads: one of its own.
  */
 public final class CarrierThreads {
@@ -26,6 +33,13 @@ public final class CarrierThreads {
   /** The most carriers that the JVM allows by default. */
   private static final int MAX_CARRIERS = 256;
 
+  /**
+   * So many carriers for each processor may compute, which lets requests pass a long computation.
+   */
+  private static final int MAX_BUSY_FACTOR = 3;
+
+  private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+  private Map<Long, Long> cpuNanos = Map.of();
   private final VirtualThreadSchedulerMXBean scheduler =
       ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
   private final int usualCount = scheduler.getParallelism();
@@ -45,22 +59,56 @@ public final class CarrierThreads {
       while (true) {
         boolean canRun = canRun();
         int mounted = scheduler.getMountedVirtualThreadCount();
+        int most = limit(usualCount, mounted, countBusy());
         if (!canRun) {
           // Carriers that wait for a sync do not count as mounted, but the limit includes them.
           long needed = (long) scheduler.getPoolSize() + mounted;
-          scheduler.setParallelism(Math.clamp(needed, usualCount, MAX_CARRIERS));
+          scheduler.setParallelism(Math.min(Math.clamp(needed, usualCount, MAX_CARRIERS), most));
           // Only a task in an almost empty queue starts a carrier, and a new thread has another
           // queue.
           Thread.ofPlatform().daemon().start(() -> Thread.startVirtualThread(() -> {}));
         } else if (scheduler.getParallelism() > usualCount) {
           // Some carriers may still wait.
-          scheduler.setParallelism(Math.min(scheduler.getParallelism(), usualCount + mounted));
+          scheduler.setParallelism(
+              Math.min(scheduler.getParallelism(), Math.min(usualCount + mounted, most)));
         }
         Thread.sleep(CHECK_INTERVAL);
       }
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /**
+   * Returns the most carriers, given how many have a virtual thread, and how many of those compute.
+   */
+  static int limit(int usualCount, int mountedCount, int busyCount) {
+    int waitingCount = Math.max(0, mountedCount - busyCount);
+    return busyCount < usualCount
+        ? MAX_CARRIERS
+        : Math.min(MAX_CARRIERS, MAX_BUSY_FACTOR * usualCount + waitingCount);
+  }
+
+  /** Returns the number of carriers that have used a processor since the last call. */
+  private int countBusy() {
+    var root = Thread.currentThread().getThreadGroup();
+    while (root.getParent() != null) {
+      root = root.getParent();
+    }
+    var all = new Thread[root.activeCount()];
+    var now = new HashMap<Long, Long>();
+    int busy = 0;
+    for (var thread : Arrays.copyOf(all, root.enumerate(all))) {
+      if (thread.getClass().getName().equals("jdk.internal.misc.CarrierThread")) {
+        long nanos = threads.getThreadCpuTime(thread.threadId());
+        now.put(thread.threadId(), nanos);
+        if (nanos > cpuNanos.getOrDefault(thread.threadId(), nanos)) {
+          busy++;
+        }
+      }
+    }
+    cpuNanos = now;
+    return busy;
   }
 
   /** Returns true if a new virtual thread soon gets a carrier. */

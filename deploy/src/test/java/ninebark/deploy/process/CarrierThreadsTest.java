@@ -49,6 +49,13 @@ class CarrierThreadsTest {
     }
   }
 
+  @Test
+  void waiting_carriers_are_all_replaced_but_busy_carriers_get_only_a_few_more() {
+    assertThat(CarrierThreads.limit(2, 50, 50)).isEqualTo(6);
+    assertThat(CarrierThreads.limit(2, 50, 2)).isEqualTo(54);
+    assertThat(CarrierThreads.limit(2, 50, 0)).isEqualTo(256);
+  }
+
   private static void loadSlowly() throws InterruptedException {
     CarrierThreads.watch();
     var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
