@@ -25,7 +25,8 @@ final class ProbeDelay {
   /** TCP sends a lost packet again after this time at the earliest, if no other packet follows. */
   private static final long RETRANSMISSION_NANOS = Duration.ofMillis(200).toNanos();
 
-  private static final int PROBES_AFTER_LOSS = 30;
+  /** TCP repairs most losses at once, so even a bad link delays only one of some dozen probes. */
+  private static final int PROBES_AFTER_LOSS = 100;
 
   private boolean isRunning;
   private long meanNanos;
@@ -61,7 +62,12 @@ final class ProbeDelay {
   synchronized void succeed(long now) {
     wasPrompt = waited(now) < PROMPT_NANOS;
     sumNanos = faded(now) + Math.clamp(waited(now) - GRACE_NANOS, 0, MAX_WAIT_NANOS);
-    meanNanos += (Math.min(waited(now), MAX_WAIT_NANOS) - meanNanos) / MEAN_PROBES;
+    // Probes count by the time that they cover, or the quick ones after a loss would hide it.
+    double share =
+        (double) Math.clamp(now - answerNanos, 0, HealthMonitor.INTERVAL.toNanos())
+            / HealthMonitor.INTERVAL.toNanos()
+            / MEAN_PROBES;
+    meanNanos += (long) (share * (Math.min(waited(now), MAX_WAIT_NANOS) - meanNanos));
     suspectCount =
         waited(now) >= RETRANSMISSION_NANOS ? PROBES_AFTER_LOSS : Math.max(0, suspectCount - 1);
     answerNanos = now;

@@ -133,7 +133,7 @@ class GroupHealthTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"8, true", "20, true", "1000, false"})
+  @CsvSource({"8, true", "20, true", "50, true", "1000, false"})
   void a_link_that_keeps_losing_packets_is_recognized_within_two_seconds_of_the_first_loss(
       int period, boolean isRecognized) {
     var delay = new ProbeDelay();
@@ -146,6 +146,8 @@ class GroupHealthTest {
     }
     assertThat(delay.read(now).sumMillis() >= GroupHealth.MIN_DELAY_MILLIS).isEqualTo(isRecognized);
     assertThat(delay.isSuspect()).isEqualTo(isRecognized);
+    // The many quick probes between two losses must not make the link look as good as its peers.
+    assertThat(delay.read(now).meanMillis() >= 50).isEqualTo(isRecognized);
   }
 
   @Test
