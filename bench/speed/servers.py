@@ -107,6 +107,24 @@ def make_balancer():
     sh(" && ".join(f"ip -n m{m} route add 10.78.0.0/16 via 10.78.{m}.1" for m in MACHINES))
 
 
+def finish_founding(store):
+    """Waits for what a cluster does only once: it moves its placement groups to the machines that joined, and compares its codecs."""
+    def map_changes():
+        return sum((store.results / f"m{m}.log").read_text().count("cluster map") for m in MACHINES)
+
+    def is_balanced():
+        before = map_changes()
+        time.sleep(15)
+        return map_changes() == before
+
+    def have_codecs():
+        for m in MACHINES:
+            s3(m, "PUT", f"{BUCKET}/first", body=bytes(4 << 20))
+        return all(map(store.is_warm, MACHINES))
+    until(have_codecs, 120, "the choice of the codecs")
+    until(is_balanced, 180, "the end of the rebalancing")
+
+
 @contextlib.contextmanager
 def cluster(options, name, _):
     logs = options.logs / f"cluster-{name}"
@@ -118,6 +136,8 @@ def cluster(options, name, _):
         until(store.is_whole, 120, "a cluster that survives a machine")
         until(lambda: s3(1, "PUT", BUCKET)[0][:3] in ("200", "409"), 30, "the bucket")
         until(lambda: all(s3(m, "PUT", f"{BUCKET}/first", body=b"1")[0] == "200" for m in MACHINES), 30, "an upload to each machine")
+        if name in BUILDS:
+            finish_founding(store)
         yield types.SimpleNamespace(name=name, url=f"http://{BALANCER}:9000", pids=[process.pid for process in store.processes.values()], store=store, seconds=options.seconds * CLUSTER_SHARE)
     finally:
         for m in store.processes:
