@@ -22,7 +22,7 @@ import ninebark.storagenode.trace.Trace;
  */
 final class ShardReconstruction {
   static final int BUFFER_BYTES = 2 << 20;
-  private static final int MAX_SLICE_BYTES = 128 << 10;
+  private static final int MAX_SLICE_BYTES = 256 << 10;
 
   private final StripeStore store;
   private final Extent extent;
