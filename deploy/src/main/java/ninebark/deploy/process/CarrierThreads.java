@@ -40,6 +40,7 @@ public final class CarrierThreads {
 
   private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
   private Map<Long, Long> cpuNanos = Map.of();
+  private long countedNanos = System.nanoTime();
   private final VirtualThreadSchedulerMXBean scheduler =
       ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
   private final int usualCount = scheduler.getParallelism();
@@ -89,7 +90,10 @@ public final class CarrierThreads {
         : Math.min(MAX_CARRIERS, MAX_BUSY_FACTOR * usualCount + waitingCount);
   }
 
-  /** Returns the number of carriers that have used a processor since the last call. */
+  /**
+   * Returns the number of carriers that have used a processor since the last call. It is zero if
+   * they have left most of the CPU time unused, as they do while they wait for hard disks.
+   */
   private int countBusy() {
     var root = Thread.currentThread().getThreadGroup();
     while (root.getParent() != null) {
@@ -98,17 +102,22 @@ public final class CarrierThreads {
     var all = new Thread[root.activeCount()];
     var now = new HashMap<Long, Long>();
     int busy = 0;
+    long usedNanos = 0;
     for (var thread : Arrays.copyOf(all, root.enumerate(all))) {
       if (thread.getClass().getName().equals("jdk.internal.misc.CarrierThread")) {
         long nanos = threads.getThreadCpuTime(thread.threadId());
         now.put(thread.threadId(), nanos);
-        if (nanos > cpuNanos.getOrDefault(thread.threadId(), nanos)) {
+        long used = nanos - cpuNanos.getOrDefault(thread.threadId(), nanos);
+        if (used > 0) {
           busy++;
+          usedNanos += used;
         }
       }
     }
     cpuNanos = now;
-    return busy;
+    long passedNanos = System.nanoTime() - countedNanos;
+    countedNanos += passedNanos;
+    return usedNanos < usualCount * passedNanos / 4 ? 0 : busy;
   }
 
   /** Returns true if a new virtual thread soon gets a carrier. */

@@ -10,8 +10,8 @@ import ninebark.metadata.message.QueryResponseFormat;
  * Answers a query at a follower in one round trip. The follower reports to the leader what it has
  * applied. If that includes all committed entries, it reads its own rows (Ongaro, "Consensus:
  * Bridging Theory and Practice", 6.4). Otherwise the leader answers the query, so a read never
- * waits for the follower's drive. The message also carries the follower's term, so among three
- * replicas the leader need not ask again whether it still leads; see {@link LeaderCheck}.
+ * waits until the follower has caught up. The message also carries the follower's term, so among
+ * three replicas the leader need not ask again whether it still leads; see {@link LeaderCheck}.
  *
  * <p>Threads: safe.
  */
