@@ -139,6 +139,7 @@ record LocalServers(List<LocalServer> found, List<String> others, boolean isRoot
       // The name of a deleted file has an addition. With the file of another user's server, a
       // process could make root sign requests for that server.
       return String.valueOf(Files.readSymbolicLink(file).getFileName()).startsWith(LocalServer.FILE)
+          && Files.isRegularFile(file)
           && Files.getAttribute(file, USER).equals(owner);
     } catch (IOException closed) {
       return false;
