@@ -11,6 +11,8 @@ TITLES = {"before": "before", "after": "after", "minio": "MinIO", "minio-ec": "M
 MIN_ROUNDS, MAX_SPREAD = 3, 0.2
 # Threads and locks count as global unless they are listed here, so a new kind lowers the ceiling until it is classified.
 POOLS = re.compile(r"ForkJoinPool|.*-loop|long-response|md5-|C\d Compiler|GC Thread|G1 ")
+# These threads work at fixed intervals, so their time does not grow with the requests.
+TIMERS = re.compile(r"carrier-threads|JvmPauseMonitor|.*-clock|VM Periodic")
 PRIVATE_LOCKS = re.compile(r"java\.|com\.sun\.|jdk\.|sun\.|io\.netty\.|.*\.(BodyQueue|OutgoingBody|ClientMemory\$Reservation)")
 
 
@@ -115,7 +117,7 @@ def summary(saved):
 def ceiling(row, result):
     """A thread or a lock that each request needs for t seconds lets at most 1/t requests pass in a second."""
     rounds = result["rounds"]
-    singles = [[(share * each["cpu_ms"], name) for name, share in each["threads"] if not POOLS.match(name)] for each in rounds]
+    singles = [[(share * each["cpu_ms"], name) for name, share in each["threads"] if not POOLS.match(name) and not TIMERS.match(name)] for each in rounds]
     thread_ms, thread = sorted(map(max, singles))[len(singles) // 2]
     total_ms = median(each["cpu_ms"] * (1 - each["compiling"]) for each in rounds)
     lock_ms, lock = max(((share * total_ms, owner) for owner, share in result.get("locks", {}).items() if not PRIVATE_LOCKS.match(owner)), default=(0, ""))
