@@ -15,7 +15,10 @@ import ninebark.storagenode.Deadline;
  * <p>Threads: a scope belongs to the thread that entered it.
  */
 public final class ReadScope {
-  /** A request that lasts longer is authorized again, and must then see the newest settings. */
+  /**
+   * Far shorter than the time after which a running request is authorized again, for which it must
+   * see the newest settings.
+   */
   private static final Duration LIFETIME = Duration.ofMillis(500);
 
   private static final ScopedValue<ReadScope> CURRENT = ScopedValue.newInstance();

@@ -19,8 +19,8 @@ import jdk.management.VirtualThreadSchedulerMXBean;
  * not resolve this (JEP 491, "Future Work"): a process with two processors would stand still for
  * ever, most likely with its first requests.
  *
- * <p>Carriers that are merely busy get only a few more. Dozens of them would take the processors
- * from the JVM's compilers, and the slow code would then keep them busy.
+ * <p>If the carriers compute instead of waiting, only a few are added. Dozens of them would take
+ * the processors from the JVM's compilers, and the slow code would then keep them busy.
  *
  * <p>Threads: one of its own.
  */
@@ -64,7 +64,7 @@ public final class CarrierThreads {
         if (!canRun) {
           // Carriers that wait for a sync do not count as mounted, but the limit includes them.
           long needed = (long) scheduler.getPoolSize() + mounted;
-          scheduler.setParallelism(Math.min(Math.clamp(needed, usualCount, MAX_CARRIERS), most));
+          scheduler.setParallelism(Math.clamp(needed, usualCount, most));
           // Only a task in an almost empty queue starts a carrier, and a new thread has another
           // queue.
           Thread.ofPlatform().daemon().start(() -> Thread.startVirtualThread(() -> {}));

@@ -284,12 +284,7 @@ final class LeaderClient implements AutoCloseable {
         ratisClient
             .io()
             .sendStaleRead(message(QueryFormat.encode(query)), 0, RaftPeerId.valueOf(replica));
-    return switch (QueryResponseFormat.decode(query, content(reply))) {
-      case Response.Success<R>(var result) -> result;
-      case Response.Moved<R>(var next) -> throw new MovedException(next);
-      case Response.Renaming<R>(var transfers) -> throw new RenamingException(transfers);
-      case Response.Failure<R>(var reason) -> throw new IOException(reason);
-    };
+    return LeaderRetry.resultOf(QueryResponseFormat.decode(query, content(reply)));
   }
 
   private static Message message(byte[] bytes) {

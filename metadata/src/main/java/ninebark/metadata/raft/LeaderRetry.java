@@ -39,7 +39,7 @@ final class LeaderRetry {
     }
   }
 
-  /** Returns the result, or throws what the query has thrown at the leader. */
+  /** Returns the result, or throws what the query has thrown at the replica that answered. */
   static <R> R resultOf(Response<R> response) throws IOException {
     return switch (response) {
       case Response.Success<R>(var result) -> result;

@@ -62,7 +62,8 @@ final class ProbeDelay {
   synchronized void succeed(long now) {
     wasPrompt = waited(now) < PROMPT_NANOS;
     sumNanos = faded(now) + Math.clamp(waited(now) - GRACE_NANOS, 0, MAX_WAIT_NANOS);
-    // Probes count by the time that they cover, or the quick ones after a loss would hide it.
+    // Each probe is weighted by the time that it covers. Otherwise the many quick probes that
+    // follow a lost packet would remove its delay from the mean.
     double share =
         (double) Math.clamp(now - answerNanos, 0, HealthMonitor.INTERVAL.toNanos())
             / HealthMonitor.INTERVAL.toNanos()

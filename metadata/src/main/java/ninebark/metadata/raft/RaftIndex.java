@@ -436,7 +436,8 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
           }
         };
     var answer = answerHere(query, deadline, leader);
-    // Another partition may show a request changes that this replica has not applied yet.
+    // A split index confirms each query, because another partition may give the same request
+    // settings that are newer than the rows of this replica.
     if (answer.filter(Answer::isOwn).isPresent() && bounds().equals(PartitionBounds.ALL)) {
       ReadScope.confirm(this);
     } else {
