@@ -243,6 +243,17 @@ final class GrpcNetwork {
       }
     }
 
+    /** Cancels the call if its listener fails, as gRPC does. Ratis relies on that. */
+    private void receive(R message) {
+      try {
+        listener.onMessage(message);
+      } catch (RuntimeException failure) {
+        request(served::cancel);
+        isBroken = true;
+        closeClient(Status.CANCELLED.withCause(failure), new Metadata());
+      }
+    }
+
     private void closeClient(Status status, Metadata trailers) {
       toClient(() -> listener.onClose(status, trailers));
       isClosed = true;
@@ -367,7 +378,7 @@ final class GrpcNetwork {
               .orElseThrow()
               .replied(target, received, message);
         }
-        respond(() -> toClient(() -> Call.this.listener.onMessage(message)));
+        respond(() -> toClient(() -> receive(message)));
       }
 
       @Override
