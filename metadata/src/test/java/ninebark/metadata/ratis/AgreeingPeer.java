@@ -5,7 +5,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -25,6 +28,14 @@ final class AgreeingPeer extends RaftServerProtocolServiceImplBase implements Au
   volatile boolean losesReply;
 
   volatile boolean isSilent;
+
+  final AtomicInteger snapshotTransfers = new AtomicInteger();
+
+  /** If true, it refuses all entries, so that its leader sends snapshots. */
+  volatile boolean needsSnapshot;
+
+  /** A correct follower replies once to each chunk of a snapshot. */
+  volatile int repliesPerChunk = 1;
 
   private final Server server;
 
@@ -75,6 +86,31 @@ final class AgreeingPeer extends RaftServerProtocolServiceImplBase implements Au
     };
   }
 
+  /** Never ends a transfer, like a follower that loses its power during the installation. */
+  @Override
+  public StreamObserver<InstallSnapshotRequestProto> installSnapshot(
+      StreamObserver<InstallSnapshotReplyProto> replies) {
+    snapshotTransfers.incrementAndGet();
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(InstallSnapshotRequestProto chunk) {
+        for (int reply = 0; reply < repliesPerChunk; reply++) {
+          replies.onNext(
+              InstallSnapshotReplyProto.newBuilder()
+                  .setServerReply(success(chunk.getServerRequest()))
+                  .setRequestIndex(chunk.getSnapshotChunk().getRequestIndex())
+                  .build());
+        }
+      }
+
+      @Override
+      public void onError(Throwable failure) {}
+
+      @Override
+      public void onCompleted() {}
+    };
+  }
+
   private AppendEntriesReplyProto append(AppendEntriesRequestProto request) {
     boolean isHeartbeat = request.getEntriesCount() == 0;
     if (isHeartbeat && request.hasPreviousLog()) {
@@ -84,6 +120,7 @@ final class AgreeingPeer extends RaftServerProtocolServiceImplBase implements Au
         .setServerReply(success(request.getServerRequest()))
         .setTerm(request.getLeaderTerm())
         .setIsHearbeat(isHeartbeat)
+        .setResult(needsSnapshot ? AppendResult.INCONSISTENCY : AppendResult.SUCCESS)
         .setMatchIndex(isHeartbeat ? -1 : request.getEntriesList().getLast().getIndex())
         .setFollowerCommit(request.getLeaderCommit())
         .build();

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import jdk.jfr.Recording;
@@ -40,6 +42,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -60,6 +63,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("gate")
 class PlainRatisTest {
+  private static final TimeDuration CHUNK_TIMEOUT =
+      TimeDuration.valueOf(100, TimeUnit.MILLISECONDS);
+
   private final RaftGroupId group = RaftGroupId.randomId();
   private final Parameters parameters = new Parameters();
   private HeldStateMachine rows = new HeldStateMachine();
@@ -118,6 +124,8 @@ class PlainRatisTest {
     var properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, transport);
     GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
+    GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, 1);
+    GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(properties, CHUNK_TIMEOUT);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, TimeDuration.ONE_MINUTE);
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
@@ -494,6 +502,50 @@ class PlainRatisTest {
       lead(follower, new SyncedGrpc());
       await("its first commit", () -> replica.getInfo().isLeaderReady());
     }
+  }
+
+  @Test
+  void the_last_chunk_of_a_snapshot_has_no_timeout() throws Exception {
+    try (var follower = followerBehindSnapshot(0)) {
+      lead(follower, SupportedRpcType.GRPC);
+      await(
+          "a transfer that outlasts ten timeouts",
+          () -> {
+            int before = follower.snapshotTransfers.get();
+            LockSupport.parkNanos(10 * CHUNK_TIMEOUT.toLong(TimeUnit.NANOSECONDS));
+            return before > 0 && follower.snapshotTransfers.get() == before;
+          });
+    }
+  }
+
+  @Test
+  void the_corrected_transport_repeats_the_snapshot_instead() throws Exception {
+    try (var follower = followerBehindSnapshot(0)) {
+      SyncedGrpc.setGroups(parameters, new HostedGroups(null));
+      lead(follower, new SyncedGrpc());
+      await("a third transfer", () -> follower.snapshotTransfers.get() >= 3);
+    }
+  }
+
+  /**
+   * Ratis registers a chunk only after sending it, so a quick reply is unexpected too. That needs
+   * no correction.
+   */
+  @Test
+  void an_unexpected_reply_only_makes_the_leader_repeat_its_snapshot() throws Exception {
+    try (var follower = followerBehindSnapshot(2)) {
+      lead(follower, SupportedRpcType.GRPC);
+      await("a third transfer", () -> follower.snapshotTransfers.get() >= 3);
+    }
+  }
+
+  private AgreeingPeer followerBehindSnapshot(int repliesPerChunk) throws IOException {
+    var file = new FileInfo(Files.writeString(folder.resolve("rows"), "rows"), null);
+    rows.snapshot = new FileListSnapshotInfo(List.of(file), TermIndex.valueOf(0, 5));
+    var follower = new AgreeingPeer();
+    follower.needsSnapshot = true;
+    follower.repliesPerChunk = repliesPerChunk;
+    return follower;
   }
 
   @Test

@@ -38,6 +38,7 @@ enum Correction {
   NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
   LOST_REPLY("ratis/ResendingAppender", "&& isIdle()", "&& false"),
+  LAST_CHUNK("ratis/ResendingAppender", "&& isRunning()", "&& false"),
   CHUNK_ORDER("ratis/IncomingSnapshots", "chunk.getRequestIndex() != nextChunk", "false"),
   REMOVED_LEADER("raft/Succession", "return leader;", "return Optional.empty();"),
   FORMER_MEMBER(

@@ -92,9 +92,17 @@ final class GrpcNetwork {
     return oldMessages.computeIfAbsent(target.id, _ -> new ArrayDeque<>());
   }
 
+  /** A machine that loses its power closes no connection, so its clients may notice nothing. */
   void killed(Machine machine) {
     servers.remove(machine.id);
-    reset(machine);
+    if (schedule.random.nextBoolean()) {
+      reset(machine);
+    } else {
+      breakAll(call -> call.client.equals(machine));
+      calls.stream()
+          .filter(call -> call.target.equals(machine))
+          .forEach(call -> call.connection.isHalfOpen = true);
+    }
   }
 
   private void breakAll(Predicate<Call<?, ?>> isBroken) {
@@ -216,6 +224,7 @@ final class GrpcNetwork {
     @Override
     public void start(ClientCall.Listener<R> responseListener, Metadata headers) {
       listener = responseListener;
+      connection.beforeSending();
       if (options.getDeadline() != null) {
         schedule.after(
             Duration.ofNanos(options.getDeadline().timeRemaining(TimeUnit.NANOSECONDS)),
@@ -278,6 +287,7 @@ final class GrpcNetwork {
 
     @Override
     public void sendMessage(Q message) {
+      connection.beforeSending();
       schedule.invariantsOf(message).ifPresent(group -> group.sent(client, message));
       int weight = weightOf(message);
       if (isFaulty(weight)) {
@@ -407,8 +417,19 @@ final class GrpcNetwork {
     private final Machine target;
     private boolean isShutdown;
 
+    /** True while the client has not noticed that the other end is gone. */
+    private boolean isHalfOpen;
+
     Connection(Machine target) {
       this.target = target;
+    }
+
+    /** Only something that is sent on a half-open connection resets it. */
+    void beforeSending() {
+      if (isHalfOpen) {
+        isHalfOpen = false;
+        breakAll(call -> call.connection.equals(this));
+      }
     }
 
     @Override
