@@ -69,7 +69,11 @@ final class IdentityRestore {
     transcript.note("users, policies and keys: " + add(wanted) + " restored");
     here.keySet().stream()
         .filter(name -> !saved.containsKey(name))
-        .forEach(name -> transcript.note(name + ": is not in the backup, and stays"));
+        .forEach(
+            name ->
+                transcript.note(
+                    name
+                        + ": is not in this restore point, and stays. If it had been deleted, delete it again before clients can reach the store"));
   }
 
   /** An earlier restore point brings back the access keys that were replaced after a theft. */

@@ -13,23 +13,31 @@ import ninebark.metadata.RestoreHold;
  * <p>A recovery can have several <em>sources</em>, which show the lost store at different moments:
  * the index that was recovered from the disks, the backup, and the catalog of each remote tier. A
  * restore only adds and never removes, so an older source would bring back what was deleted after
- * it. The hold therefore remembers how new the earlier sources were.
+ * it. An <em>earlier</em> source is one that was restored before this archive, although its
+ * contents may be newer. The {@link RestoreHold}, which lasts until the operator resumes the store,
+ * remembers how new those sources were.
  *
- * <p><b>A deleted user returns</b> exactly if the restore point still has the user, and {@link
- * #identities} answers {@code ADD_MISSING} or {@code REPLACE}. That happens in two situations, and
- * only in the restore of a whole store:
+ * <p><b>A deleted user returns</b> only if the restore point still has the user, and {@link
+ * #identities} answers {@code ADD_MISSING} or {@code REPLACE}. That requires the restore of a whole
+ * store, and one of two situations; the method lists the exceptions.
  *
  * <ol>
  *   <li>The store has no {@linkplain #hasEarlierSource earlier source} with which to compare the
- *       archive. It is a new store, or the operator restores an archive into a running store or
- *       asks for a certain moment. All users of the restore point then return.
- *   <li>The archive's identities are newer than those of all earlier sources, so none of these
- *       sources knows of the deletion.
+ *       archive. Either it is new, or the operator has asked for exactly this archive: by naming a
+ *       moment or a restore point, or by {@code --overwrite} without {@code --take-over}. All users
+ *       of the restore point then return.
+ *   <li>The archive's identities are newer than those of all earlier sources, and the user was
+ *       deleted after the archive was written.
  * </ol>
+ *
+ * <p>A user who has returned stays even if a newer source lacks that user. The restore then names
+ * the user, so that the operator can repeat the deletion.
  *
  * @param earlier the hold as the earlier sources have left it
  * @param recreated the archive's buckets that earlier sources have recreated here; empty unless the
- *     request merges sources
+ *     request {@linkplain RestoreRequest#mergesSources merges sources}
+ * @param followsUnfinishedBackup true for a tier after an earlier command that has restored the
+ *     backup only in part
  * @param identityEpoch of the restore point; it rises with each change of the identities
  */
 record RestoreDecision(
@@ -38,6 +46,7 @@ record RestoreDecision(
     RestoreHold.State earlier,
     Set<BucketId> recreated,
     BackupAge backup,
+    boolean followsUnfinishedBackup,
     Search search,
     Records records,
     long identityEpoch) {
@@ -118,11 +127,13 @@ record RestoreDecision(
     IGNORE,
     /** Those that the store lacks are named, and the operator decides. */
     REPORT_MISSING,
-    /** They are lost, but their epoch is recorded, so that no older source supplies any. */
+    /** They are lost, and only a source that is at least as new may supply them later. */
     EXCLUDE_OLDER,
     /** Those that the store lacks are added. */
     ADD_MISSING,
-    /** Those that the store lacks are added, and those that differ are replaced. */
+    /**
+     * Those that the store lacks are added, and those that differ are replaced. None is removed.
+     */
     REPLACE
   }
 
@@ -151,6 +162,10 @@ record RestoreDecision(
     if (backup == BackupAge.NEWER && earlier.identityEpoch() <= 0) {
       // The backup's epoch is unknown if its settings are lost, so the dates must decide.
       return Identities.IGNORE;
+    }
+    if (followsUnfinishedBackup && request.takesOver() && earlier.identityEpoch() <= 0) {
+      // Neither the epoch nor the date of that backup is known, so this tier may be older.
+      return Identities.REPORT_MISSING;
     }
     if (store == Store.RECOVERED && search == Search.FELL_BACK && recreated.isEmpty()) {
       // The archive may have been set back to an earlier store, whose epochs mean nothing here.

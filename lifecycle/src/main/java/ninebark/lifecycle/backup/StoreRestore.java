@@ -132,6 +132,7 @@ final class StoreRestore {
             hold.state(),
             request.mergesSources() ? recreatedBuckets(buckets) : Set.of(),
             BackupAge.of(backup, manifest),
+            backup.isEmpty() && followsUnfinishedBackup(hold.state()),
             search,
             Records.of(saved),
             saved.settings().identityEpoch());
@@ -145,7 +146,7 @@ final class StoreRestore {
     restoreRetention(manifest);
     var catalog = new CatalogRestore(target, source, point, decision, shared, transcript);
     boolean followsFailedBackup =
-        backup.isPresent() ? earlierProblemCount > 0 : followsUnfinishedBackup(decision.earlier());
+        backup.isPresent() ? earlierProblemCount > 0 : decision.followsUnfinishedBackup();
     for (var bucket : buckets) {
       catalog.restore(bucket, followsFailedBackup);
     }

@@ -212,6 +212,11 @@ class RepeatedRestoreTest {
     assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
     assertThat(store.identities.export()).isEmpty();
     assertThat(store.index.query(new Query.ReadDocument(store.bucket(), policy))).isEmpty();
+
+    var byTwoCommands = later.successor();
+    assertThat(problems(byTwoCommands.recover(List.of()))).isNotEmpty();
+    var _ = byTwoCommands.recoverFromTiers(Map.of("COLD", tier));
+    assertThat(byTwoCommands.identities.export()).isEmpty();
   }
 
   @Test

@@ -64,9 +64,19 @@ class RestoreDecisionTest {
               for (var search : Search.values()) {
                 for (var records : Records.values()) {
                   var earlier = hold(RestoreHold.Scope.STORE, epoch);
-                  all.add(
-                      new RestoreDecision(
-                          asked.request(), store, earlier, recreated, backup, search, records, 5));
+                  for (boolean isUnfinished : List.of(false, true)) {
+                    all.add(
+                        new RestoreDecision(
+                            asked.request(),
+                            store,
+                            earlier,
+                            recreated,
+                            backup,
+                            isUnfinished,
+                            search,
+                            records,
+                            5));
+                  }
                 }
               }
             }
@@ -96,18 +106,26 @@ class RestoreDecisionTest {
   void users_return_unless_one_of_these_reasons_forbids_it() {
     Map<String, Predicate<RestoreDecision>> reasons =
         Map.of(
-            "only a bucket is wanted", it -> it.request().scope().bucket().isPresent(),
-            "the store is live", it -> it.store() == Store.LIVE,
-            "their record is damaged", it -> it.records() != Records.INTACT,
+            "only a bucket is wanted",
+            it -> it.request().scope().bucket().isPresent(),
+            "the store is live",
+            it -> it.store() == Store.LIVE,
+            "their record is damaged",
+            it -> it.records() != Records.INTACT,
             "an earlier source is as new",
-                it -> !isFirstSource(it) && it.earlier().identityEpoch() >= it.identityEpoch(),
+            it -> !isFirstSource(it) && it.earlier().identityEpoch() >= it.identityEpoch(),
             "a newer backup has no epoch",
-                it -> it.backup() == BackupAge.NEWER && it.earlier().identityEpoch() == 0,
+            it -> it.backup() == BackupAge.NEWER && it.earlier().identityEpoch() == 0,
+            "the backup of an earlier command has no epoch",
+            it ->
+                it.followsUnfinishedBackup()
+                    && it.request().takesOver()
+                    && it.earlier().identityEpoch() == 0,
             "they may be those of another store",
-                it ->
-                    it.store() == Store.RECOVERED
-                        && it.search() == Search.FELL_BACK
-                        && it.recreated().isEmpty());
+            it ->
+                it.store() == Store.RECOVERED
+                    && it.search() == Search.FELL_BACK
+                    && it.recreated().isEmpty());
     for (var decision : ALL) {
       var found =
           reasons.keySet().stream().filter(name -> reasons.get(name).test(decision)).toList();
@@ -136,6 +154,7 @@ class RestoreDecisionTest {
                   it.earlier(),
                   it.recreated(),
                   it.backup(),
+                  it.followsUnfinishedBackup(),
                   it.search(),
                   Records.IDENTITIES_LOST,
                   it.identityEpoch());
