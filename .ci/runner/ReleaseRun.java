@@ -7,13 +7,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
  * Runs the steps of {@code .ci/release-plan} that have not passed yet, one after the other, and
  * records each result in the {@link ReleaseTable} at once. {@code .ci/test} calls it in the
- * project's root: {@code ReleaseRun VERSION COMMIT}.
+ * project's root: {@code ReleaseRun VERSION COMMIT}. The property {@code ninebark.steps} chooses
+ * some steps by their names, and runs them even if they have passed.
  */
 final class ReleaseRun {
   private static final Path PLAN = Path.of(".ci/release-plan");
@@ -52,13 +54,15 @@ final class ReleaseRun {
   public static void main(String[] arguments) throws IOException, InterruptedException {
     var onInterrupt = new Thread(ReleaseRun::stopProcesses);
     Runtime.getRuntime().addShutdownHook(onInterrupt);
-    var steps = readPlan();
+    var plan = readPlan();
+    var names = Optional.ofNullable(System.getProperty("ninebark.steps"));
+    var steps = names.map(list -> choose(plan, list)).orElse(plan);
     var table = new ReleaseTable(PAGE, arguments[0]);
-    table.prepare(steps.stream().map(Step::title).toList());
+    table.prepare(plan.stream().map(Step::title).toList());
     Files.createDirectories(LOGS);
     int passedCount = 0;
     for (var step : steps) {
-      if (!table.hasPassed(step.title())) {
+      if (names.isPresent() || !table.hasPassed(step.title())) {
         System.out.printf(
             "%s: is planned for %d min, and writes %s%n",
             step.name(), step.plannedMinutes(), step.log());
@@ -79,6 +83,16 @@ final class ReleaseRun {
         .filter(line -> !line.isBlank() && !line.startsWith("#"))
         .map(Step::parse)
         .toList();
+  }
+
+  private static List<Step> choose(List<Step> plan, String names) {
+    var known = plan.stream().map(Step::name).toList();
+    var chosen = List.of(names.split(","));
+    if (!known.containsAll(chosen)) {
+      System.err.printf("ninebark.steps: found %s, expected some of %s%n", chosen, known);
+      Runtime.getRuntime().halt(64);
+    }
+    return chosen.stream().map(name -> plan.get(known.indexOf(name))).toList();
   }
 
   /** Returns the result for the table. */

@@ -195,6 +195,19 @@ class TestQueueTest {
   }
 
   @Test
+  void chosen_steps_of_a_release_run_alone_even_if_they_have_passed() throws Exception {
+    var page = planRelease("a | 1 | A | true\nb | 1 | B | true\n");
+    assertThat(release("first").exitCode()).isZero();
+
+    assertThat(java(List.of("-Dninebark.steps=b", "ReleaseRun", "2", "second")).exitCode())
+        .isZero();
+    var mistyped = java(List.of("-Dninebark.steps=a,c", "ReleaseRun", "2", "third"));
+
+    assertThat(mistyped.exitCode()).isEqualTo(64);
+    assertThat(page).content().contains("A, `true` | first", "B, `true` | second");
+  }
+
+  @Test
   void the_table_of_a_release_hides_neither_skipped_tests_nor_a_step_that_hangs() throws Exception {
     var page =
         planRelease(
