@@ -30,7 +30,7 @@ import ninebark.storagenode.shard.RocksMemory;
 final class KindsOfRows {
   private final Map<String, BiConsumer<byte[], byte[]>> decoders = new TreeMap<>();
 
-  KindsOfRows() throws IllegalAccessException {
+  KindsOfRows() throws ReflectiveOperationException {
     for (var holder : List.of(RecordRow.class, LedgerRows.class)) {
       for (var field : holder.getFields()) {
         if (field.get(null) instanceof RecordRow<?> format) {
@@ -38,6 +38,9 @@ final class KindsOfRows {
         }
       }
     }
+    var history = Class.forName("ninebark.metadata.raft.LogHistory").getDeclaredField("ROW");
+    history.setAccessible(true);
+    decoders.put("log history", ((RecordRow<?>) history.get(null))::decode);
     decoders.put("annotation", AnnotationRow::decode);
     decoders.put("garbage", GarbageRow::decode);
     decoders.put("identity", IdentityRow::decode);

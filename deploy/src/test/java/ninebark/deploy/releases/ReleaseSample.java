@@ -2,6 +2,8 @@ package ninebark.deploy.releases;
 
 import static ninebark.deploy.fixture.TestStore.BOTH_KEYS;
 
+import com.github.luben.zstd.ZstdInputStream;
+import com.github.luben.zstd.ZstdOutputStream;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.URI;
@@ -14,6 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.fixture.CommandOutput;
 import ninebark.deploy.fixture.NetworkLink;
@@ -44,7 +47,11 @@ public final class ReleaseSample implements AutoCloseable {
   static final String SINCE_0_2_0 = "ninebark.deploy.releases.ReleaseSample#releasesAfterTheFirst";
 
   public static final Path RELEASES = Path.of("src/test/resources/releases");
-  private static final String ARCHIVE = "stores.tar.gz";
+
+  /** The window of Zstandard spans a whole sample, so that the copies of a shard take no space. */
+  private static final int WINDOW_BITS = 25;
+
+  private static final int COMPRESSION_LEVEL = 19;
   private static final String BUCKET = "provider";
 
   // The folders store these ports. Neither other tests nor the system choose them.
@@ -96,7 +103,8 @@ public final class ReleaseSample implements AutoCloseable {
   }
 
   public static Path archiveOf(String release) {
-    return RELEASES.resolve(release).resolve(ARCHIVE);
+    var gzipped = RELEASES.resolve(release).resolve("stores.tar.gz");
+    return Files.exists(gzipped) ? gzipped : gzipped.resolveSibling("stores.tar.zst");
   }
 
   public Path file(String name) {
@@ -209,7 +217,15 @@ public final class ReleaseSample implements AutoCloseable {
   }
 
   public void unpack(Path archive) throws Exception {
-    tar("-xzf", archive.toString(), "--no-same-owner", "-C", folder.toString());
+    var plain = folder.resolveSibling("stores.tar");
+    try (var file = Files.newInputStream(archive);
+        var bytes =
+            archive.toString().endsWith(".gz")
+                ? new GZIPInputStream(file)
+                : new ZstdInputStream(file)) {
+      Files.copy(bytes, plain);
+    }
+    tar("-xf", plain.toString(), "--no-same-owner", "-C", folder.toString());
     try (var s3 = provider.client();
         var all = Files.walk(file(BUCKET))) {
       for (var object : all.filter(Files::isRegularFile).toList()) {
@@ -235,9 +251,10 @@ public final class ReleaseSample implements AutoCloseable {
    */
   void pack(Path archive) throws Exception {
     Files.createDirectories(archive.getParent());
+    var plain = folder.resolveSibling("stores.tar");
     tar(
-        "-czf",
-        archive.toString(),
+        "-cf",
+        plain.toString(),
         "--exclude=LOG*",
         "--exclude=server.yaml",
         "--exclude=held.yaml",
@@ -247,6 +264,9 @@ public final class ReleaseSample implements AutoCloseable {
         "-C",
         folder.toString(),
         ".");
+    try (var bytes = new ZstdOutputStream(Files.newOutputStream(archive), COMPRESSION_LEVEL)) {
+      Files.copy(plain, bytes.setLong(WINDOW_BITS));
+    }
   }
 
   private static void tar(String... arguments) throws Exception {

@@ -239,7 +239,7 @@ class ReleasedFormatsTest {
   @Tag("soak")
   void this_build_writes_a_sample_with_each_kind_of_row() throws Exception {
     new SampleWriter(sample).write();
-    sample.pack(Path.of("target/stores.tar.gz"));
+    sample.pack(Path.of("target/stores.tar.zst"));
     var kinds = new KindsOfRows();
     assertThat(kinds.in(sample)).containsAll(kinds.all());
   }

@@ -38,6 +38,8 @@ class ReleasedRecordsTest {
   /** The JSON documents, and the names from which keys and rows are derived. */
   private static final List<String> WITHOUT_CODEC =
       List.of(
+          "deploy.admin.status.Links",
+          "deploy.admin.status.ShareReport",
           "deploy.membership.Applicant",
           "deploy.membership.Greeting",
           "deploy.membership.MemberReply",

@@ -67,7 +67,7 @@ record SampleWriter(ReleaseSample sample) {
       var requests = new TextRequests(store.endpoint());
       var _ =
           requests.sendAll(
-              Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(9_000)));
+              Stream.of("PUT /plain", "PUT /plain/packed " + "old key ".repeat(2_500)));
       var _ = store.reencode("STANDARD");
       CommandOutput.printed(0, "keys", "root", "rotate", data);
       CommandOutput.printed(0, "keys", "root", "backup", "" + sample.file("saved.key"), data);
@@ -89,8 +89,8 @@ record SampleWriter(ReleaseSample sample) {
       var _ =
           requests.sendAll(
               Stream.of(
-                  "PUT /plain/late " + "late ".repeat(9_000),
-                  "PUT /plain/late-pack " + "uploaded as a pack ".repeat(10_000)));
+                  "PUT /plain/late " + "late ".repeat(4_000),
+                  "PUT /plain/late-pack " + "uploaded as a pack ".repeat(7_500)));
       assertThat(store.pages().metric("ninebark_stripes_packed_bytes_total"))
           .isGreaterThan(SHORT_STRIPE_BYTES);
       contents
@@ -209,7 +209,7 @@ record SampleWriter(ReleaseSample sample) {
     CommandOutput.printed(0, "bucket", "events", "add", "stored", "http://127.0.0.1:1/", data);
     CommandOutput.printed(0, "migrate", "iam", "src/test/resources/minio/iam-info.zip", data);
 
-    var upload = "/plain/open?uploadId=" + requests.field("UploadId", "POST /plain/open?uploads=");
+    var upload = "/plain/open?uploadId=" + beginConditionalUpload(store);
     var _ = requests.sendAll(Stream.of("PUT " + upload + "&partNumber=1 " + SampleContents.PART));
     var completion =
         "POST %s <CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>%s</ETag></Part></CompleteMultipartUpload>"
@@ -229,6 +229,15 @@ record SampleWriter(ReleaseSample sample) {
         completion,
         accessKey,
         secretKey);
+  }
+
+  private static String beginConditionalUpload(URI store) throws Exception {
+    try (var client = new S3Client(store, ROOT, Optional.empty())) {
+      var condition = KindsOfVersions.headers("if-none-match", "*");
+      return client
+          .parse("open", client.send("POST", "/plain/open?uploads=", condition, new byte[0]))
+          .required("UploadId");
+    }
   }
 
   private static void writeVersions(URI store, String kmsKey) throws Exception {
