@@ -45,10 +45,61 @@ public record BackupStatus(
       throws IOException {
     var written = state.written(plan);
     var checked = state.checked(plan);
-    var sent = state.sent(plan);
     // A time in the future is from a clock that was ahead, and proves nothing about recent changes.
     var completeUntil = written.completeUntil().filter(now.plus(LATE)::isAfter);
     var delay = Duration.between(completeUntil.orElse(plan.requested()), now);
+    var problems = new ArrayList<>(writerProblems(plan, state, written));
+    problems.addAll(archiveProblems(plan, state, now));
+    if (new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS)) {
+      problems.add(
+          new Problem(
+              "receives no changes of the restored buckets, because they are on hold",
+              "ninebark recover resume"));
+    }
+    if (completeUntil.isEmpty() || delay.compareTo(LATE) > 0) {
+      problems.add(
+          new Problem(
+              completeUntil.isEmpty()
+                  ? "is not complete yet"
+                  : "is " + Amounts.span(delay) + " behind",
+              "wait: the provider is still receiving changes, or a large object"));
+    }
+    written
+        .head()
+        .filter(now.plus(MAX_CLOCK_SKEW)::isBefore)
+        .ifPresent(
+            time ->
+                problems.add(
+                    new Problem(
+                        "gives new restore points the future date "
+                            + time
+                            + ", because a clock was ahead",
+                        "correct the clock, then start a backup in another folder")));
+    problems.addAll(checkProblems(plan, written, checked, now));
+    if (!isRootKeySaved) {
+      problems.add(
+          new Problem(
+              "needs a newer root key than the saved one", "ninebark keys root backup FILE"));
+    }
+    return new BackupStatus(
+        plan.access().url(),
+        plan.keep().toSeconds(),
+        plan.hasObjectLock(),
+        plan.requested(),
+        completeUntil,
+        Math.max(0, delay.toSeconds()),
+        state.head(plan).flatMap(RestorePointId::of),
+        checked.flatMap(BackupState.Checked::passed),
+        checked.map(BackupState.Checked::versionCount).orElse(0L),
+        checked.map(BackupState.Checked::storedBytes).orElse(0L),
+        written.unreadableCount(),
+        written.failure(),
+        problems);
+  }
+
+  private static List<Problem> writerProblems(
+      BackupPlan plan, BackupState state, BackupState.Written written) throws IOException {
+    var sent = state.sent(plan);
     var problems = new ArrayList<Problem>();
     var takeOver = "'ninebark backup start --to " + plan.access().url() + " --take-over'";
     if (sent.role() != BackupState.Role.WRITER) {
@@ -75,6 +126,13 @@ public record BackupStatus(
                           "fails: " + reason,
                           "repair the connection, or give 'ninebark backup start' a new access key")));
     }
+    return problems;
+  }
+
+  /** Returns the reasons why the data at the provider may be incomplete or unprotected. */
+  private static List<Problem> archiveProblems(BackupPlan plan, BackupState state, Instant now)
+      throws IOException {
+    var problems = new ArrayList<Problem>();
     state
         .damage(plan)
         .ifPresent(
@@ -110,31 +168,15 @@ public record BackupStatus(
               "has no restore point under the newest root key yet, so a restore could not distinguish its restore points from forgeries under the replaced key",
               "wait for the next restore point, and do not stop the backup before that"));
     }
-    if (new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS)) {
-      problems.add(
-          new Problem(
-              "receives no changes of the restored buckets, because they are on hold",
-              "ninebark recover resume"));
-    }
-    if (completeUntil.isEmpty() || delay.compareTo(LATE) > 0) {
-      problems.add(
-          new Problem(
-              completeUntil.isEmpty()
-                  ? "is not complete yet"
-                  : "is " + Amounts.span(delay) + " behind",
-              "wait: the provider is still receiving changes, or a large object"));
-    }
-    written
-        .head()
-        .filter(now.plus(MAX_CLOCK_SKEW)::isBefore)
-        .ifPresent(
-            time ->
-                problems.add(
-                    new Problem(
-                        "gives new restore points the future date "
-                            + time
-                            + ", because a clock was ahead",
-                        "correct the clock, then start a backup in another folder")));
+    return problems;
+  }
+
+  private static List<Problem> checkProblems(
+      BackupPlan plan,
+      BackupState.Written written,
+      Optional<BackupState.Checked> checked,
+      Instant now) {
+    var problems = new ArrayList<Problem>();
     if (written.unreadableCount() > 0) {
       problems.add(
           new Problem(
@@ -158,24 +200,6 @@ public record BackupStatus(
             .isBefore(now)) {
       problems.add(new Problem("has no recent check", "ninebark backup check"));
     }
-    if (!isRootKeySaved) {
-      problems.add(
-          new Problem(
-              "needs a newer root key than the saved one", "ninebark keys root backup FILE"));
-    }
-    return new BackupStatus(
-        plan.access().url(),
-        plan.keep().toSeconds(),
-        plan.hasObjectLock(),
-        plan.requested(),
-        completeUntil,
-        Math.max(0, delay.toSeconds()),
-        state.head(plan).flatMap(RestorePointId::of),
-        checked.flatMap(BackupState.Checked::passed),
-        checked.map(BackupState.Checked::versionCount).orElse(0L),
-        checked.map(BackupState.Checked::storedBytes).orElse(0L),
-        written.unreadableCount(),
-        written.failure(),
-        problems);
+    return problems;
   }
 }

@@ -177,16 +177,7 @@ final class BackupWriter {
       abandoned.addAll(chain.unconfirmed(headTime));
       boolean hasCaughtUp = false;
       if (takesOver) {
-        // A notice without a predecessor has the settings of the other writer, who may be a forger.
-        var base =
-            takeOver(
-                head.filter(own -> missing.isEmpty() || own.manifest().previous().isPresent()),
-                isBehind);
-        // A writer that was ahead may have pruned this store's head, which is no loss.
-        hasCaughtUp =
-            !base.equals(head)
-                && base.flatMap(tip -> missing.filter(tip.time()::isAfter)).isPresent();
-        open(adopt(base, head), head);
+        hasCaughtUp = openByTakeOver(head, missing, isBehind);
       } else if (isLastUploadOfOlderRelease(head, others)) {
         open(Optional.of(others.successors().getFirst()), head);
       } else if (isBehind) {
@@ -197,13 +188,49 @@ final class BackupWriter {
         noteRival(others.newest());
       }
       if (head.isPresent() && plan.hasObjectLock()) {
-        // Even an overtaken round must record a removed lock, because later rounds verify only the
-        // locks of newer manifests.
-        try (var verification =
-            new LockVerification(archive, sharedState, plan, BackupState.Locks.NONE, now)) {
-          verification.verifyNewest(head.get());
-        }
+        verifyLock(head.get());
       }
+      var manifest = upload();
+      var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
+      state.update(
+          current -> {
+            if (takesOver) {
+              current.setRole(plan, Role.WRITER, Optional.empty());
+              current.endTakeOver(plan);
+            }
+            saveResult(current, manifest, withheld);
+          });
+      return manifests().hasMore();
+    }
+
+    /** Takes the archive over, and returns true if it continues after the missing manifest. */
+    private boolean openByTakeOver(
+        Optional<StoredManifest> head, Optional<Instant> missing, boolean isBehind)
+        throws IOException {
+      // A notice without a predecessor has the settings of the other writer, who may be a forger.
+      var base =
+          takeOver(
+              head.filter(own -> missing.isEmpty() || own.manifest().previous().isPresent()),
+              isBehind);
+      // A writer that was ahead may have pruned this store's head, which is no loss.
+      boolean hasCaughtUp =
+          !base.equals(head)
+              && base.flatMap(tip -> missing.filter(tip.time()::isAfter)).isPresent();
+      open(adopt(base, head), head);
+      return hasCaughtUp;
+    }
+
+    private void verifyLock(StoredManifest head) throws IOException {
+      // Even an overtaken round must record a removed lock, because later rounds verify only the
+      // locks of newer manifests.
+      try (var verification =
+          new LockVerification(archive, sharedState, plan, BackupState.Locks.NONE, now)) {
+        verification.verifyNewest(head);
+      }
+    }
+
+    /** Writes the changes, and records the locks and the root key that protect them. */
+    private Manifest upload() throws IOException {
       boolean beginsChain = manifests().head().isEmpty();
       var manifest = writeChanges();
       // Not before the upload, because the next round may otherwise continue the old chain.
@@ -215,16 +242,7 @@ final class BackupWriter {
       if (!archive.isTier()) {
         state.setKeyVersion(plan, keyVersion);
       }
-      var withheld = isHeadUnverifiable || hasCaughtUp ? Optional.<Instant>empty() : missing;
-      state.update(
-          current -> {
-            if (takesOver) {
-              current.setRole(plan, Role.WRITER, Optional.empty());
-              current.endTakeOver(plan);
-            }
-            saveResult(current, manifest, withheld);
-          });
-      return manifests().hasMore();
+      return manifest;
     }
 
     private void saveResult(BackupState current, Manifest manifest, Optional<Instant> withheld)

@@ -105,22 +105,10 @@ final class KeptManifests {
         ownChains.addAll(step.get().chains());
         headChains.addAll(step.get().chains());
       } else if (time.equals(head.time())) {
-        isIntact = false;
-        transcript.problem(
-            "%s: has a second manifest, which this store did not write (%s). The check ends here, and nothing is pruned"
-                .formatted(ArchiveFormat.name(time), time));
+        reportSecondManifest(time);
         break;
       } else if (mayBeForged(step.get())) {
-        // Its records may be malformed, and its times may make real manifests look expired.
-        isIntact = false;
-        // Another chain may be that of a lost store, whose folder this store has taken over.
-        Consumer<String> report =
-            step.get().chains().stream().anyMatch(ownChains::contains)
-                ? transcript::problem
-                : transcript::note;
-        report.accept(
-            "%s: was written with a replaced root key, and no newer manifest vouches for it (%s). The check ends here, and nothing is pruned until this manifest is older than the retention."
-                .formatted(ArchiveFormat.name(time), time));
+        reportPossibleForgery(step.get());
         break;
       } else {
         if (!oldest.previous().equals(Optional.of(time))) {
@@ -149,13 +137,38 @@ final class KeptManifests {
       }
     }
     addInherited();
-    for (var time : expected.tailSet(reaches(start) ? oldest.time() : prunedBefore)) {
+    reportGaps(expected.tailSet(reaches(start) ? oldest.time() : prunedBefore), listing);
+    isRead = true;
+  }
+
+  private void reportSecondManifest(Instant time) {
+    isIntact = false;
+    transcript.problem(
+        "%s: has a second manifest, which this store did not write (%s). The check ends here, and nothing is pruned"
+            .formatted(ArchiveFormat.name(time), time));
+  }
+
+  private void reportPossibleForgery(Chains.Step step) {
+    var time = step.manifest().time();
+    // Its records may be malformed, and its times may make real manifests look expired.
+    isIntact = false;
+    // Another chain may be that of a lost store, whose folder this store has taken over.
+    Consumer<String> report =
+        step.chains().stream().anyMatch(ownChains::contains)
+            ? transcript::problem
+            : transcript::note;
+    report.accept(
+        "%s: was written with a replaced root key, and no newer manifest vouches for it (%s). The check ends here, and nothing is pruned until this manifest is older than the retention."
+            .formatted(ArchiveFormat.name(time), time));
+  }
+
+  private void reportGaps(Set<Instant> unread, ManifestListing listing) {
+    for (var time : unread) {
       isIntact = false;
       if (!listing.entries().containsKey(time)) {
         transcript.problem("%s: is missing (%s)".formatted(ArchiveFormat.name(time), time));
       }
     }
-    isRead = true;
   }
 
   /** Returns true unless links lead to a manifest from the head or from the newest root key. */

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
@@ -72,7 +73,31 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
                     plan.access().url(), now, plan.keep(), needsAll, new StripeId(0, 0)));
     var failure = new AtomicReference<Optional<IOException>>(Optional.empty());
     lockHead(head, now, failure);
-    int unlistedCount;
+    int unlistedCount = lockPacks(intact, start, now, failure);
+    if (packs.count() == 0) {
+      keepFirst(unlisted(ArchiveFormat.PACKS), failure);
+    }
+    if (!moments.isEmpty() || intact.isEmpty()) {
+      lockManifests(
+          time -> intact.isEmpty() ? !time.isAfter(head) : moments.contains(time), now, failure);
+    }
+    if (failure.get().isPresent()) {
+      throw failure.get().get();
+    }
+    if (unlistedCount > 0) {
+      throw new IOException("the provider no longer lists " + Amounts.count(unlistedCount, "pack"));
+    }
+    state.endLocking(plan);
+    return new BackupState.Locks(start.began(), head, plan.keep());
+  }
+
+  /** Locks the needed packs behind a cursor, and returns how many the provider no longer lists. */
+  private int lockPacks(
+      Optional<KeptManifests> intact,
+      BackupState.Locking start,
+      Instant now,
+      AtomicReference<Optional<IOException>> failure)
+      throws IOException {
     try (var pending = pending(intact, start);
         var requests = new ParallelRequests(ParallelRequests.SMALL)) {
       var progress = new Progress(state, start, pending);
@@ -88,38 +113,30 @@ record LockExtension(Archive archive, BackupState state, BackupPlan plan, PackSi
             }
           });
       requests.await();
-      unlistedCount = pending.count();
+      return pending.count();
     }
-    if (packs.count() == 0) {
-      keepFirst(unlisted(ArchiveFormat.PACKS), failure);
+  }
+
+  private void lockManifests(
+      Predicate<Instant> isNeeded, Instant now, AtomicReference<Optional<IOException>> failure)
+      throws IOException {
+    var isListed = new AtomicBoolean();
+    archive
+        .manifests()
+        .forEach(
+            Optional.empty(),
+            (time, object) -> {
+              isListed.set(true);
+              if (isNeeded.test(time)
+                  && time.plus(plan.keep()).isAfter(now)
+                  && archive.manifests().isAuthentic(time, object.name())) {
+                var from = time.isAfter(now) ? now : time;
+                lock(object, plan.lockedUntil(from).orElseThrow(), failure);
+              }
+            });
+    if (!isListed.get()) {
+      keepFirst(unlisted(ArchiveFormat.MANIFESTS), failure);
     }
-    if (!moments.isEmpty() || intact.isEmpty()) {
-      var isListed = new AtomicBoolean();
-      archive
-          .manifests()
-          .forEach(
-              Optional.empty(),
-              (time, object) -> {
-                isListed.set(true);
-                if ((intact.isEmpty() ? !time.isAfter(head) : moments.contains(time))
-                    && time.plus(plan.keep()).isAfter(now)
-                    && archive.manifests().isAuthentic(time, object.name())) {
-                  var from = time.isAfter(now) ? now : time;
-                  lock(object, plan.lockedUntil(from).orElseThrow(), failure);
-                }
-              });
-      if (!isListed.get()) {
-        keepFirst(unlisted(ArchiveFormat.MANIFESTS), failure);
-      }
-    }
-    if (failure.get().isPresent()) {
-      throw failure.get().get();
-    }
-    if (unlistedCount > 0) {
-      throw new IOException("the provider no longer lists " + Amounts.count(unlistedCount, "pack"));
-    }
-    state.endLocking(plan);
-    return new BackupState.Locks(start.began(), head, plan.keep());
   }
 
   /** Returns true if {@link #run} would extend locks. */

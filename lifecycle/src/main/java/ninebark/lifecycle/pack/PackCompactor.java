@@ -244,37 +244,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
               copiedBytes.increment(member.extent().storedLength());
               Optional.ofNullable(sparse.get(member.extent().stripe())).ifPresent(emptied::add);
             });
-    hasMore = false;
-    var distinct = List.copyOf(new HashSet<>(places.values()));
-    packs.forEach(
-        // After one pack without room, only places with room are interested in further packs.
-        () ->
-            distinct.stream()
-                .filter(place -> place.plan.deletedBytes() > 0)
-                .filter(place -> !hasMore || (place.room.get() > 0 && !rewrite.isFull()))
-                .mapToDouble(place -> place.plan.deletedLimit(place.needsSpace()))
-                .min()
-                .orElse(1),
-        mergesSmall && !isUrgent,
-        use -> {
-          var place = places.get(use.pack().group());
-          if (place == null || emptied.contains(use) || sparse.containsKey(use.id())) {
-            return;
-          }
-          switch (place.plan.actionFor(use, place.packBytes, place.needsSpace())) {
-            case KEEP -> {}
-            case MERGE -> rewrite.merge(use, place.target);
-            case REWRITE -> {
-              if (place.room.getAndAdd(-use.referencedBytes()) > 0
-                  && rewrite.move(use, place.target)) {
-                sparse.put(use.id(), use);
-                place.excess.addAndGet(-use.deletedBytes());
-              } else {
-                hasMore = true;
-              }
-            }
-          }
-        });
+    choose(packs, places, mergesSmall && !isUrgent, rewrite, sparse);
     if (mergesSmall && rewrite.isFull() && packs instanceof PackSearch.InLedger) {
       // Transitions on storage nodes can leave more small packs than one round merges.
       request();
@@ -294,6 +264,51 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
       neededSinceNanos = OptionalLong.empty();
     }
     return emptied.size() > emptiedCount;
+  }
+
+  /**
+   * Adds packs to a rewrite while their places have room, and sets {@link #hasMore}.
+   *
+   * @param sparse receives the packs that are chosen for their deleted bytes
+   */
+  private void choose(
+      PackSearch packs,
+      Map<GroupId, Place> places,
+      boolean mergesSmall,
+      PackRewrite rewrite,
+      Map<StripeId, PackUse> sparse)
+      throws IOException {
+    hasMore = false;
+    var distinct = List.copyOf(new HashSet<>(places.values()));
+    packs.forEach(
+        // After one pack without room, only places with room are interested in further packs.
+        () ->
+            distinct.stream()
+                .filter(place -> place.plan.deletedBytes() > 0)
+                .filter(place -> !hasMore || (place.room.get() > 0 && !rewrite.isFull()))
+                .mapToDouble(place -> place.plan.deletedLimit(place.needsSpace()))
+                .min()
+                .orElse(1),
+        mergesSmall,
+        use -> {
+          var place = places.get(use.pack().group());
+          if (place == null || emptied.contains(use) || sparse.containsKey(use.id())) {
+            return;
+          }
+          switch (place.plan.actionFor(use, place.packBytes, place.needsSpace())) {
+            case KEEP -> {}
+            case MERGE -> rewrite.merge(use, place.target);
+            case REWRITE -> {
+              if (place.room.getAndAdd(-use.referencedBytes()) > 0
+                  && rewrite.move(use, place.target)) {
+                sparse.put(use.id(), use);
+                place.excess.addAndGet(-use.deletedBytes());
+              } else {
+                hasMore = true;
+              }
+            }
+          }
+        });
   }
 
   /**
