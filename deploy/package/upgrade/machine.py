@@ -73,7 +73,8 @@ class Machine:
 
     def group(self, name):
         """Returns the word that release 0.3.0 has put before a command, or no word if an earlier release is installed."""
-        return [] if "\n  doctor " in self.run("ninebark", "--help") else [name]
+        version = self.run("dpkg-query", "--show", "--showformat=${Version}\\n", "ninebark")
+        return [] if version.startswith(("0.1.", "0.2.")) else [name]
 
     def install(self, package):
         """Installs a package, and returns what it has asked of systemd."""
