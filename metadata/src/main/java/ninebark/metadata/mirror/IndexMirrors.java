@@ -363,8 +363,7 @@ public final class IndexMirrors implements Worker.Owner, AutoCloseable {
               + newest.deviceCount()
               + " devices can be read, found "
               + found.size()
-              + ". Mount the missing disks; if they are lost for good, run 'ninebark recover"
-              + " index'");
+              + ". Mount the missing disks; if they are lost for good, run 'ninebark recover store' (or only its first step, 'ninebark recover index')");
     }
     if (restoreNewest(reason).isEmpty()) {
       throw new IOException(
