@@ -36,11 +36,13 @@ final class Appends {
 
   CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
       throws IOException {
+    // Until Ratis has seen the request's term, the replica may lead, and append entries of its own.
+    boolean mayGrow = replica.getInfo().getCurrentTerm() < request.getLeaderTerm();
     var last = TermIndex.valueOf(request.getEntriesList().getLast());
     if (replica.getRaftLog().contains(last)) {
       return repeat(request, last);
     }
-    return request.getEntries(0).getIndex() < replica.getRaftLog().getNextIndex()
+    return mayGrow || request.getEntries(0).getIndex() < replica.getRaftLog().getNextIndex()
         ? replace(request)
         : pass(request);
   }

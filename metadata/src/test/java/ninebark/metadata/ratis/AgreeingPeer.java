@@ -30,6 +30,7 @@ final class AgreeingPeer extends RaftServerProtocolServiceImplBase implements Au
   volatile boolean isSilent;
 
   final AtomicInteger snapshotTransfers = new AtomicInteger();
+  volatile long lastTransferNanos;
 
   /** If true, it refuses all entries, so that its leader sends snapshots. */
   volatile boolean needsSnapshot;
@@ -90,6 +91,7 @@ final class AgreeingPeer extends RaftServerProtocolServiceImplBase implements Au
   @Override
   public StreamObserver<InstallSnapshotRequestProto> installSnapshot(
       StreamObserver<InstallSnapshotReplyProto> replies) {
+    lastTransferNanos = System.nanoTime();
     snapshotTransfers.incrementAndGet();
     return new StreamObserver<>() {
       @Override

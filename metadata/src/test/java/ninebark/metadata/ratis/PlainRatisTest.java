@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import jdk.jfr.Recording;
@@ -299,6 +298,27 @@ class PlainRatisTest {
   }
 
   @Test
+  void the_correction_also_covers_entries_that_a_leader_appends_just_before_it_steps_down()
+      throws Exception {
+    try (var follower = new AgreeingPeer()) {
+      lead(follower, SupportedRpcType.GRPC);
+      await("its first commit", () -> replica.getInfo().isLeaderReady());
+      follower.isSilent = true;
+      var last = replica.getRaftLog().getLastEntryTermIndex();
+      var request =
+          entries(99, entry(99, last.getIndex() + 1, "abcd")).setPreviousLog(last.toProto());
+      var reply = new FutureTask<>(() -> new Appends(replica).append(request.build()).get());
+      synchronized (replica) {
+        var receiver = Thread.ofPlatform().start(reply);
+        await("the check of the term", () -> receiver.getState() == Thread.State.BLOCKED);
+        var _ = replica.getRaftLog().appendEntry(entry(last.getTerm(), last.getIndex() + 1, "abc"));
+      }
+      assertThat(reply.get().getResult()).isEqualTo(AppendResult.SUCCESS);
+      assertThat(memberCount()).isEqualTo(4);
+    }
+  }
+
+  @Test
   void the_snapshot_of_a_deposed_leader_changes_the_members() throws IOException {
     start("abc");
     append(entries(2, entry(2, 0, "abc")));
@@ -508,13 +528,12 @@ class PlainRatisTest {
   void the_last_chunk_of_a_snapshot_has_no_timeout() throws Exception {
     try (var follower = followerBehindSnapshot(0)) {
       lead(follower, SupportedRpcType.GRPC);
+      await("a transfer", () -> follower.snapshotTransfers.get() > 0);
       await(
-          "a transfer that outlasts ten timeouts",
-          () -> {
-            int before = follower.snapshotTransfers.get();
-            LockSupport.parkNanos(10 * CHUNK_TIMEOUT.toLong(TimeUnit.NANOSECONDS));
-            return before > 0 && follower.snapshotTransfers.get() == before;
-          });
+          "ten timeouts without a repetition",
+          () ->
+              System.nanoTime() - follower.lastTransferNanos
+                  > 10 * CHUNK_TIMEOUT.toLong(TimeUnit.NANOSECONDS));
     }
   }
 
