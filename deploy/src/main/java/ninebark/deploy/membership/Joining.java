@@ -296,7 +296,7 @@ public final class Joining implements MemberPort.Handler {
                   Machine.joinAddress(address).getPort(),
                   Failures.describe(offline),
                   peer instanceof MemberPort.Peer.WithToken
-                      ? "; a single server forgets its tokens when it stops, so make a new token if you have restarted it"
+                      ? "; that is normal while a single server restarts by itself for its first join, but if you have restarted it, make a new token"
                       : ""));
     }
   }

@@ -50,7 +50,8 @@ public record BackupStatus(
     var delay = Duration.between(completeUntil.orElse(plan.requested()), now);
     var problems = new ArrayList<>(writerProblems(plan, state, written));
     problems.addAll(archiveProblems(plan, state, now));
-    if (new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS)) {
+    boolean isOnHold = new RestoreHold(state.index()).state().covers(RestoreHold.Scope.BUCKETS);
+    if (isOnHold) {
       problems.add(
           new Problem(
               "receives no changes of the restored buckets, because they are on hold",
@@ -62,7 +63,9 @@ public record BackupStatus(
               completeUntil.isEmpty()
                   ? "is not complete yet"
                   : "is " + Amounts.span(delay) + " behind",
-              "wait: the provider is still receiving changes, or a large object"));
+              isOnHold
+                  ? "ninebark recover resume"
+                  : "wait: the provider is still receiving changes, or a large object"));
     }
     written
         .head()

@@ -213,7 +213,7 @@ public record Rehearsals(RestoreTarget live, Provider.Connector providers, Place
     if (live.index().query(new Query.ReadAccessState(Optional.empty())).identityEpoch()
         != settings.identityEpoch()) {
       transcript.note(
-          "Users, policies or keys have changed since the restore point, and are not compared.");
+          "Users, policies or keys have changed since the restore point, and are not compared. A new time of a key's last use also counts as a change.");
       return;
     }
     var there = target.identities().export();
