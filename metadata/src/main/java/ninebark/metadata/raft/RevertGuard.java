@@ -174,12 +174,12 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
   }
 
   @Override
-  public void admit(RequestVoteRequestProto request) throws IOException {
+  public boolean admit(RequestVoteRequestProto request) throws IOException {
     var ofCandidate = TermIndex.valueOf(request.getCandidateLastEntry());
     if (ofCandidate.compareTo(last()) < 0
         && replica.getRaftConf().getCurrentPeers().contains(replica.getPeer())) {
-      // Ratis refuses this candidate, and sends it the term.
-      return;
+      // This candidate lacks entries, so no comparison is needed to refuse it.
+      return false;
     }
     // A candidate that joined while this replica was offline has no known address.
     var candidate = peer(request.getServerRequest().getRequestorId(), List.of());
@@ -192,6 +192,7 @@ final class RevertGuard implements RequestGuard, AutoCloseable {
     if (isReverted() && floor.filter(least -> least.isReachedBy(ofCandidate)).isEmpty()) {
       throw refusal("was reverted, and waits for a candidate with all entries");
     }
+    return true;
   }
 
   @Override

@@ -49,20 +49,27 @@ final class Appends {
 
   /**
    * Appends entries that may replace others. Ratis notes their changes of members first, and
-   * forgets them when it truncates its log. A repetition, which finds nothing to truncate, restores
-   * them.
+   * forgets them when it truncates its log, so they are noted again. Both happen under the
+   * replica's lock, so that no election begins in between.
    */
   private CompletableFuture<AppendEntriesReplyProto> replace(AppendEntriesRequestProto request)
       throws IOException {
     var uncommitted = request.toBuilder().setLeaderCommit(-1).build();
-    isReplacing = true;
-    try {
-      return pass(uncommitted)
-          .thenCombine(pass(uncommitted), (synced, _) -> synced)
-          .whenComplete((_, _) -> isReplacing = false);
-    } catch (IOException | RuntimeException refused) {
-      isReplacing = false;
-      throw refused;
+    var info = replica.getInfo();
+    if (!info.isFollower()) {
+      // Ratis waits for the threads of the former role, which may need the lock.
+      var _ = pass(uncommitted.toBuilder().clearEntries().clearPreviousLog().build());
+    }
+    synchronized (replica) {
+      if (!info.isFollower() && info.getCurrentTerm() <= request.getLeaderTerm()) {
+        throw CorrectedReplica.refusal(replica, "does not follow the sender of the entries");
+      }
+      var reply = pass(uncommitted);
+      if (replica.getRaftLog().contains(TermIndex.valueOf(request.getEntriesList().getLast()))) {
+        RatisInternals.noteMembers(replica, request.getEntriesList());
+      }
+      isReplacing = true;
+      return reply.whenComplete((_, _) -> isReplacing = false);
     }
   }
 

@@ -93,8 +93,13 @@ public final class CorrectedReplica {
   }
 
   RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    guard.admit(request);
-    return vote(request);
+    boolean isExamined = guard.admit(request);
+    var reply = vote(request).toBuilder();
+    if (!isExamined) {
+      // Ratis may have agreed, if a leader has shortened the log in the meantime.
+      reply.getServerReplyBuilder().setSuccess(false);
+    }
+    return reply.build();
   }
 
   /** Decides on a request that the guard has admitted. */

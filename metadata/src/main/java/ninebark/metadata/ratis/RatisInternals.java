@@ -8,6 +8,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
@@ -23,6 +24,8 @@ public final class RatisInternals {
   private static final Field PROPERTIES;
   private static final Field IS_FIRST_ELECTION;
   private static final Field CACHE_EVICTION;
+  private static final Field STATE;
+  private static final Method NOTE_MEMBERS;
   private static final Method START;
   private static final Method FOLLOW;
   private static final Method STAND;
@@ -33,12 +36,22 @@ public final class RatisInternals {
       PROPERTIES = replica.getDeclaredField("divisionProperties");
       IS_FIRST_ELECTION = replica.getDeclaredField("firstElectionSinceStartup");
       CACHE_EVICTION = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
+      STATE = replica.getDeclaredField("state");
+      NOTE_MEMBERS = STATE.getType().getDeclaredMethod("updateConfiguration", List.class);
       START = replica.getDeclaredMethod("startAsPeer", RaftPeerRole.class);
       FOLLOW =
           replica.getDeclaredMethod(
               "changeToFollowerAndPersistMetadata", long.class, boolean.class, Object.class);
       STAND = replica.getDeclaredMethod("changeToCandidate", boolean.class);
-      List.<AccessibleObject>of(PROPERTIES, IS_FIRST_ELECTION, CACHE_EVICTION, START, FOLLOW, STAND)
+      List.<AccessibleObject>of(
+              PROPERTIES,
+              IS_FIRST_ELECTION,
+              CACHE_EVICTION,
+              STATE,
+              NOTE_MEMBERS,
+              START,
+              FOLLOW,
+              STAND)
           .forEach(each -> each.setAccessible(true));
     } catch (ReflectiveOperationException changed) {
       throw new IllegalStateException(
@@ -80,6 +93,16 @@ public final class RatisInternals {
   /** Makes a follower a candidate that skips the pre-vote. */
   static void stand(RaftServer.Division replica) throws IOException {
     call(STAND, replica, true);
+  }
+
+  /** Makes a replica use the changes of members among the last entries of its log. */
+  static void noteMembers(RaftServer.Division replica, List<LogEntryProto> entries)
+      throws IOException {
+    try {
+      call(NOTE_MEMBERS, STATE.get(replica), entries);
+    } catch (IllegalAccessException impossible) {
+      throw new IllegalStateException(impossible);
+    }
   }
 
   private static void call(Method method, Object owner, Object... arguments) throws IOException {

@@ -11,8 +11,11 @@ import org.apache.ratis.server.protocol.TermIndex;
  * requests, which Raft tolerates like lost messages. Threads: safe; the methods may block.
  */
 public interface RequestGuard {
-  /** Fails if this replica must not vote for a candidate. */
-  void admit(RequestVoteRequestProto request) throws IOException;
+  /**
+   * Fails if this replica must not vote for a candidate. Returns false if the candidate was not
+   * examined, and so may only learn this replica's term.
+   */
+  boolean admit(RequestVoteRequestProto request) throws IOException;
 
   /** Fails if this replica must not follow the sender of entries or of a heartbeat. */
   void admit(AppendEntriesRequestProto request) throws IOException;
