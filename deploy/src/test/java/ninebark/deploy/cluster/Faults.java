@@ -84,7 +84,8 @@ final class Faults {
   /** Kills all processes of an AZ at the same time. */
   private void killAz(String az) throws IOException {
     var inside = cluster.members(one -> one.az().equals(az));
-    if (inside.isEmpty()) {
+    // Each single member is killed anyway.
+    if (inside.size() < 2) {
       return;
     }
     add(

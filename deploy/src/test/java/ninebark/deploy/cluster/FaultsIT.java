@@ -103,16 +103,17 @@ class FaultsIT {
           new Faults(cluster, new Random(seed))
               .all().stream().filter(fault -> fault.name().matches(only)).toList();
       assertThat(faults).as("faults named %s", only).isNotEmpty();
+      double packedBytes = 0;
       for (var fault : faults) {
         if (!loads.isEmpty()) {
           awaitRepairs();
         }
         inject(fault);
-      }
-      double packedBytes = 0;
-      for (var gateway : cluster.members(ProcessRole.GATEWAY)) {
-        packedBytes +=
-            cluster.pages(gateway, TIMEOUT).metric("ninebark_stripes_packed_bytes_total");
+        // A later restart resets this counter.
+        for (var gateway : cluster.members(ProcessRole.GATEWAY)) {
+          packedBytes +=
+              cluster.pages(gateway, TIMEOUT).metric("ninebark_stripes_packed_bytes_total");
+        }
       }
       assertThat(packedBytes).as("uploads that were written as packs").isPositive();
       // No later fault may restore or remove data of an earlier one.
