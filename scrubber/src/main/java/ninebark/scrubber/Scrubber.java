@@ -14,11 +14,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import ninebark.erasure.ShardSet;
 import ninebark.metadata.CurrentClusterMap;
-import ninebark.metadata.Index;
-import ninebark.metadata.IndexInspector;
 import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.check.RedundancyVerifier;
-import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.repair.MissingShardReports;
@@ -27,19 +24,17 @@ import ninebark.scrubber.repair.Repairer;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
-import ninebark.scrubber.scrub.SharedScrubState;
+import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.scrubber.statistics.StatisticsCollector;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DamageListener;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.Disks;
 import ninebark.storagenode.Extent;
 import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.background.Worker;
 import ninebark.storagenode.file.DiskFiles;
-import ninebark.storagenode.task.DiskTasks;
 
 /**
  * Opens and closes scrubbing, the consistency check, repair, and the journal that keeps their
@@ -61,8 +56,6 @@ public record Scrubber(
    * Loads the state that the journal kept; nothing runs before {@link #start}.
    *
    * @param files the folder of the journal
-   * @param shared the state of scrubbing in the index; empty in a store with only one gateway
-   * @param replica inspects the index files of this process
    * @param clientBytes returns how many bytes clients have transferred; background work yields
    *     while it grows
    * @param isBackgroundLeader true while this process scrubs and checks consistency; every process
@@ -70,12 +63,7 @@ public record Scrubber(
    */
   public static Scrubber open(
       DiskFiles files,
-      CurrentClusterMap map,
-      Disks disks,
-      DiskTasks tasks,
-      Index index,
-      Optional<SharedScrubState> shared,
-      IndexInspector replica,
+      ScrubbedStore store,
       RepairConfig repairConfig,
       ScrubConfig scrubConfig,
       LongSupplier clientBytes,
@@ -83,73 +71,73 @@ public record Scrubber(
       InstantSource clock,
       MeterRegistry meters)
       throws IOException {
+    var map = store.map();
     var load = new ClientLoad(ScrubConfig.BUSY_BYTES_PER_SECOND, clientBytes, System::nanoTime);
     var journalContent = new JournalContent();
     var opened = Journal.open(files, map.get().cluster(), journalContent);
-    Function<DiskId, Optional<ShardDisk>> reachable = disks::disk;
+    Function<DiskId, Optional<ShardDisk>> reachable = store.disks()::disk;
 
-    var referenceState = new StripeReferenceLookup(index);
+    var referenceState = new StripeReferenceLookup(store.index());
+    Repairer.JournalWriter journal = opened.journal()::append;
     var repair =
         new Repairer(
             map,
             reachable,
-            tasks,
+            store.tasks(),
             referenceState,
             load::isBusy,
             repairConfig,
             clock,
-            opened.journal()::append,
+            journal,
             opened.memory().losses().values(),
             meters);
     var control = new ScrubControl(clock, isBackgroundLeader, opened.memory().pausedUntil());
     var scrub =
-        new ScrubScheduler(
-            scrubConfig,
-            map,
-            reachable,
-            disks::inspector,
-            disks::deviceClass,
-            tasks,
-            replica,
-            load,
-            control,
-            clock,
-            opened.journal()::append,
-            opened.memory(),
-            shared,
-            repair,
-            meters);
+        new ScrubScheduler(scrubConfig, store, load, control, clock, opened, repair, meters);
     var check =
         new ConsistencyChecker(
             scrubConfig,
             ConsistencyChecker.PAGE_COUNT,
             map,
             reachable,
-            index,
+            store.index(),
             repair,
             control,
             load::isBusy,
             clock,
-            opened.journal()::append,
+            journal,
             opened.memory(),
             meters);
     var statistics =
         new StatisticsCollector(
             map,
-            disks::status,
-            () ->
-                check
-                    .status()
-                    .finished()
-                    .map(last -> last.tally().get(CheckTally.Count.STORED_SHARDS))
-                    .orElse(0L),
+            store.disks()::status,
+            check::storedShardCount,
             repairConfig.grace(),
             clock,
-            opened.journal()::append,
+            journal,
             opened.memory(),
-            () ->
-                new StatisticsCollector.Readings(
-                    scrub.damageCount(), repair.totals(), repair.rebuilds()));
+            () -> readings(scrub, repair));
+    countIncompleteGroups(map, meters);
+    journalContent.parts =
+        List.of(() -> lossRecords(repair), scrub::records, check::records, statistics::records);
+    var verifier =
+        new RedundancyVerifier(map, reachable, referenceState, repair, isBackgroundLeader, clock);
+    var missing = new MissingShardReports(map, repair::losses, referenceState);
+    return new Scrubber(
+        opened.journal(), repair, scrub, check, verifier, missing, statistics, load);
+  }
+
+  private static List<JournalRecord.Lost> lossRecords(Repairer repair) {
+    return repair.losses().stream().map(JournalRecord.Lost::new).toList();
+  }
+
+  private static StatisticsCollector.Readings readings(ScrubScheduler scrub, Repairer repair) {
+    return new StatisticsCollector.Readings(
+        scrub.damageCount(), repair.totals(), repair.rebuilds());
+  }
+
+  private static void countIncompleteGroups(CurrentClusterMap map, MeterRegistry meters) {
     Gauge.builder(
             "ninebark.repair.incomplete.groups",
             map,
@@ -157,36 +145,16 @@ public record Scrubber(
                 live.get().groups().stream().filter(group -> !group.missing().isEmpty()).count())
         .description("Placement groups that may lack shards, until their repair is verified")
         .register(meters);
-    journalContent.repair = Optional.of(repair);
-    journalContent.scrub = Optional.of(scrub);
-    journalContent.check = Optional.of(check);
-    journalContent.statistics = Optional.of(statistics);
-    return new Scrubber(
-        opened.journal(),
-        repair,
-        scrub,
-        check,
-        new RedundancyVerifier(map, reachable, referenceState, repair, isBackgroundLeader, clock),
-        new MissingShardReports(map, repair::losses, referenceState),
-        statistics,
-        load);
   }
 
   /** Collects everything that a rewritten journal must keep. */
   private static final class JournalContent implements Supplier<Collection<JournalRecord>> {
-    volatile Optional<Repairer> repair = Optional.empty();
-    volatile Optional<ScrubScheduler> scrub = Optional.empty();
-    volatile Optional<ConsistencyChecker> check = Optional.empty();
-    volatile Optional<StatisticsCollector> statistics = Optional.empty();
+    volatile List<Supplier<Collection<? extends JournalRecord>>> parts = List.of();
 
     @Override
     public Collection<JournalRecord> get() {
       List<JournalRecord> records = new ArrayList<>();
-      repair.ifPresent(
-          known -> known.losses().forEach(loss -> records.add(new JournalRecord.Lost(loss))));
-      scrub.ifPresent(known -> records.addAll(known.records()));
-      check.ifPresent(known -> records.addAll(known.records()));
-      statistics.ifPresent(known -> records.addAll(known.records()));
+      parts.forEach(part -> records.addAll(part.get()));
       return records;
     }
   }

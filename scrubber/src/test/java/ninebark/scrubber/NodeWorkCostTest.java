@@ -34,10 +34,15 @@ import ninebark.scrubber.repair.StripeReferenceState;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.scrubber.scrub.ScrubControl;
 import ninebark.scrubber.scrub.ScrubScheduler;
+import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.DiskId;
+import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskState;
+import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.Disks;
+import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.SimulatedFiles;
@@ -101,6 +106,47 @@ class NodeWorkCostTest {
     };
   }
 
+  /** The nodes' disks as the leader's scrubs see them. */
+  private record RemoteHardDisks(MemoryNodes nodes) implements Disks {
+    @Override
+    public Optional<ShardDisk> disk(DiskId id) {
+      return nodes.ofLeader(id);
+    }
+
+    @Override
+    public Optional<DiskInspector> inspector(DiskId id) {
+      return Optional.empty();
+    }
+
+    @Override
+    public DeviceClass deviceClass(DiskId id) {
+      return DeviceClass.HDD;
+    }
+
+    @Override
+    public DiskStatus status(DiskId id) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void replace(DiskId id) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void cancelReplacement(DiskId id) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public List<ShardDisk> all() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
+  }
+
   private ScrubScheduler scrubs(MemoryNodes nodes, DiskTasks tasks, Index index, boolean leads)
       throws IOException {
     var usual = ScrubConfig.DEFAULT;
@@ -113,18 +159,17 @@ class NodeWorkCostTest {
                 Long.MAX_VALUE,
                 usual.checkInterval(),
                 Duration.ZERO),
-            () -> map,
-            nodes::ofLeader,
-            _ -> Optional.empty(),
-            _ -> DeviceClass.HDD,
-            tasks,
-            () -> new IndexInspector.Inspection(0, List.of()),
+            new ScrubbedStore(
+                new CurrentClusterMap(index, map),
+                new RemoteHardDisks(nodes),
+                tasks,
+                index,
+                () -> new IndexInspector.Inspection(0, List.of()),
+                Optional.of(new SharedScrubState(index))),
             new ClientLoad(1, () -> 0, System::nanoTime),
             new ScrubControl(clock, () -> leads, Optional.empty()),
             clock,
-            _ -> {},
-            Journal.open(new SimulatedFiles(random), map.cluster(), List::of).memory(),
-            Optional.of(new SharedScrubState(index)),
+            Journal.open(new SimulatedFiles(random), map.cluster(), List::of),
             new ReportedLosses(_ -> {}),
             new SimpleMeterRegistry());
     scrubs.begin();

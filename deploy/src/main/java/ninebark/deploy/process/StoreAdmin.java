@@ -20,6 +20,7 @@ import ninebark.deploy.admin.diagnose.DiagnoseEndpoints;
 import ninebark.deploy.admin.disk.DiskEndpoints;
 import ninebark.deploy.admin.durability.DurabilityEndpoints;
 import ninebark.deploy.admin.durability.DurabilityMonitor;
+import ninebark.deploy.admin.durability.DurabilitySources;
 import ninebark.deploy.admin.durability.LabPage;
 import ninebark.deploy.admin.events.EventEndpoints;
 import ninebark.deploy.admin.explain.AccessEndpoints;
@@ -337,23 +338,26 @@ final class StoreAdmin {
 
   private DurabilityMonitor durability() {
     return DurabilityMonitor.of(
-        workers.scrubber,
-        data.map,
+        new DurabilitySources(
+            workers.scrubber,
+            data.map,
+            data.disks,
+            new DurabilitySources.Delays(
+                config.failureDetectionTime(),
+                config.scrub(),
+                config.snapshots().interval(),
+                workers.reencodings::timeInUploadCode),
+            new DurabilitySources.Layout(
+                data.cluster().isPresent(),
+                this::indexCopies,
+                () -> keys.holdersWithoutBackup(),
+                this::memberStatus),
+            clock),
         data.classes,
         config.durability(),
         data.index,
         buckets,
         config.stripes().stripeBytes(),
-        config.failureDetectionTime(),
-        config.scrub(),
-        data.disks,
-        this::indexCopies,
-        () -> keys.holdersWithoutBackup(),
-        this::memberStatus,
-        config.snapshots().interval(),
-        data.cluster().isPresent(),
-        workers.reencodings::timeInUploadCode,
-        clock,
         meters);
   }
 

@@ -40,6 +40,7 @@ import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.failover.DiskFailover;
 import ninebark.scrubber.rebalance.Rebalancer;
 import ninebark.scrubber.rebalance.StripeRebalancer;
+import ninebark.scrubber.scrub.ScrubbedStore;
 import ninebark.scrubber.scrub.SharedScrubState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.background.ClientTraffic;
@@ -253,12 +254,15 @@ final class StoreWorkers {
   private Scrubber scrubber() throws IOException {
     return Scrubber.open(
         host.journal(),
-        core.map(),
-        core.disks(),
-        core.tasks(),
-        core.index(),
-        host.isInCluster() ? Optional.of(new SharedScrubState(core.index())) : Optional.empty(),
-        host.inspector(),
+        new ScrubbedStore(
+            core.map(),
+            core.disks(),
+            core.tasks(),
+            core.index(),
+            host.inspector(),
+            host.isInCluster()
+                ? Optional.of(new SharedScrubState(core.index()))
+                : Optional.empty()),
         config.repair(),
         // Drives can only sleep between passes, so these should be short.
         config.disk().sleep() ? config.scrub().atFullSpeed() : config.scrub(),

@@ -219,6 +219,14 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     return Math.clamp(Math.ceilDiv(diskCount, DISKS_PER_GROUP), 1, MAX_GROUPS_AT_ONCE);
   }
 
+  /** Returns the number of shards on all disks at the last finished check; 0 before the first. */
+  public long storedShardCount() {
+    return status()
+        .finished()
+        .map(last -> last.tally().get(CheckTally.Count.STORED_SHARDS))
+        .orElse(0L);
+  }
+
   public void start() {
     loop.start();
   }

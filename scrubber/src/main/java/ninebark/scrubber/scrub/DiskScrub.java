@@ -107,37 +107,46 @@ final class DiskScrub implements Worker.Owner {
   private int startsSeen;
 
   /**
-   * @param firstGroup the group at which passes begin
+   * The passes of one disk.
+   *
+   * @param firstGroup the group at which they begin
+   */
+  record Schedule(Duration interval, Duration startDelay, GroupId firstGroup) {}
+
+  /** The means by which the scrubs of all disks find damage and report it. */
+  record Checks(
+      Function<DiskId, Optional<ShardDisk>> disks,
+      Function<DiskId, Optional<DiskInspector>> inspectors,
+      DiskTasks tasks,
+      ParityCheck parity,
+      RepairRequests repairs) {}
+
+  /** The limits that slow down or pause the scrubs of all disks. */
+  record Throttle(ScrubRate rate, BooleanSupplier clientsAreBusy, ScrubControl control) {}
+
+  /**
    * @param progress the progress before a restart
    */
   DiskScrub(
       ScrubProgress progress,
-      Function<DiskId, Optional<ShardDisk>> disks,
-      Function<DiskId, Optional<DiskInspector>> inspectors,
-      Duration interval,
-      Duration startDelay,
-      GroupId firstGroup,
-      ScrubRate rate,
-      DiskTasks tasks,
-      ParityCheck parity,
-      BooleanSupplier clientsAreBusy,
-      ScrubControl control,
-      RepairRequests repairs,
+      Schedule schedule,
+      Checks checks,
+      Throttle throttle,
       InstantSource clock,
       ScrubMetrics.OfDisk metrics) {
     this.progress = progress;
-    this.disks = disks;
-    this.inspectors = inspectors;
-    this.interval = interval;
-    this.startDelay = startDelay;
-    this.firstGroup = firstGroup;
-    this.rate = rate;
-    this.tasks = tasks;
-    this.parity = parity;
-    this.clientsAreBusy = clientsAreBusy;
-    this.control = control;
+    interval = schedule.interval;
+    startDelay = schedule.startDelay;
+    firstGroup = schedule.firstGroup;
+    disks = checks.disks;
+    inspectors = checks.inspectors;
+    tasks = checks.tasks;
+    parity = checks.parity;
+    repairs = checks.repairs;
+    rate = throttle.rate;
+    clientsAreBusy = throttle.clientsAreBusy;
+    control = throttle.control;
     rounds = new WorkerRounds("scrub", Cost.PER_PASS, control::isClosed);
-    this.repairs = repairs;
     this.clock = clock;
     this.metrics = metrics;
     id = progress.disk();

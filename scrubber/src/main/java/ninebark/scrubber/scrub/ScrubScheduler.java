@@ -19,7 +19,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import ninebark.metadata.IndexInspector;
 import ninebark.scrubber.journal.Journal;
 import ninebark.scrubber.journal.JournalRecord;
 import ninebark.scrubber.journal.ScrubProgress;
@@ -29,14 +28,11 @@ import ninebark.scrubber.throttle.ClientLoad;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
-import ninebark.storagenode.DiskInspector;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.background.Worker;
-import ninebark.storagenode.file.DeviceClass;
-import ninebark.storagenode.task.DiskTasks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -128,67 +124,52 @@ public final class ScrubScheduler implements Worker.Owner, AutoCloseable {
 
   /**
    * @param load the load by clients, to which scrubbing yields
-   * @param deviceClass returns the device class of a disk
-   * @param tasks reads shards where their disks are
-   * @param index inspects the index files of this process
    * @param control the operator's commands; closed with this object
-   * @param memory the state that the journal kept
-   * @param shared the state in the index; empty if no other process can become the leader
+   * @param opened the journal, and the state that it kept
    */
   public ScrubScheduler(
       ScrubConfig config,
-      Supplier<ClusterMap> map,
-      Function<DiskId, Optional<ShardDisk>> disks,
-      Function<DiskId, Optional<DiskInspector>> inspectors,
-      Function<DiskId, DeviceClass> deviceClass,
-      DiskTasks tasks,
-      IndexInspector index,
+      ScrubbedStore store,
       ClientLoad load,
       ScrubControl control,
       InstantSource clock,
-      Repairer.JournalWriter journal,
-      Journal.Memory memory,
-      Optional<SharedScrubState> shared,
+      Journal.Reopened opened,
       RepairRequests repairs,
       MeterRegistry meters) {
-    this.map = map;
-    this.disks = disks;
     this.clock = clock;
-    this.journal = journal;
     this.control = control;
-    this.shared = shared;
+    map = store.map();
+    disks = store.disks()::disk;
+    journal = opened.journal()::append;
+    shared = store.shared();
     isCurrent = shared.isEmpty();
-    var rate = new ScrubRate(config.maxBytesPerSecond());
 
-    var parity = new ParityCheck(map, tasks, repairs, clock, meters);
+    var parity = new ParityCheck(map, store.tasks(), repairs, clock, meters);
+    var checks =
+        new DiskScrub.Checks(disks, store.disks()::inspector, store.tasks(), parity, repairs);
+    var throttle =
+        new DiskScrub.Throttle(new ScrubRate(config.maxBytesPerSecond()), load::isBusy, control);
     newScrub =
         place -> {
-          var metrics = new ScrubMetrics.OfDisk(meters, place);
-          var scrub =
-              new DiskScrub(
-                  memory
-                      .scrubs()
-                      .getOrDefault(
-                          place.disk(), ScrubProgress.first(place.disk(), clock.instant())),
-                  disks,
-                  inspectors,
-                  config.interval(deviceClass.apply(place.disk())),
+          var disk = place.disk();
+          var progress =
+              opened
+                  .memory()
+                  .scrubs()
+                  .getOrDefault(disk, ScrubProgress.first(disk, clock.instant()));
+          var schedule =
+              new DiskScrub.Schedule(
+                  config.interval(store.disks().deviceClass(disk)),
                   config.startDelay(),
-                  firstGroup(place.disk(), map.get()),
-                  rate,
-                  tasks,
-                  parity,
-                  load::isBusy,
-                  control,
-                  repairs,
-                  clock,
-                  metrics);
+                  firstGroup(disk, map.get()));
+          var metrics = new ScrubMetrics.OfDisk(meters, place);
+          var scrub = new DiskScrub(progress, schedule, checks, throttle, clock, metrics);
           scrub.setCurrent(isCurrent);
           metrics.follow(scrub, clock);
           return scrub;
         };
     addScrubs();
-    indexScrub = new IndexScrub(index, config, control, clock, meters);
+    indexScrub = new IndexScrub(store.replica(), config, control, clock, meters);
     threads.add(Thread.ofVirtual().name("scrub-index").unstarted(indexScrub::run));
     threads.add(Thread.ofVirtual().name("scrub-progress").unstarted(this::saveProgress));
   }

@@ -78,22 +78,19 @@ class DiskScrubTest {
     var place = new DiskLocation(id, "node", "rack", "az", 1);
     return new DiskScrub(
         progress,
-        cluster::disk,
-        _ -> inspector,
-        Duration.ofDays(7),
-        Duration.ZERO,
-        new GroupId(firstGroup),
-        new ScrubRate(Long.MAX_VALUE),
-        cluster.tasks,
-        new ParityCheck(
-            () -> compared,
+        new DiskScrub.Schedule(Duration.ofDays(7), Duration.ZERO, new GroupId(firstGroup)),
+        new DiskScrub.Checks(
+            cluster::disk,
+            _ -> inspector,
             cluster.tasks,
-            new ReportedLosses(found::add),
-            clock,
-            new SimpleMeterRegistry()),
-        () -> false,
-        control,
-        new ReportedLosses(found::add, () -> urgent),
+            new ParityCheck(
+                () -> compared,
+                cluster.tasks,
+                new ReportedLosses(found::add),
+                clock,
+                new SimpleMeterRegistry()),
+            new ReportedLosses(found::add, () -> urgent)),
+        new DiskScrub.Throttle(new ScrubRate(Long.MAX_VALUE), () -> false, control),
         clock,
         new ScrubMetrics.OfDisk(new SimpleMeterRegistry(), place));
   }

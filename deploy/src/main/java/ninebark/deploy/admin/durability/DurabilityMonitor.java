@@ -4,9 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,32 +13,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ninebark.deploy.admin.status.DurabilityStatus;
-import ninebark.deploy.admin.status.MemberStatus;
 import ninebark.deploy.admin.status.ShareReport;
 import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.erasure.Scheme;
-import ninebark.erasure.durability.FirstYear;
 import ninebark.erasure.durability.Nines;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AllBuckets;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
-import ninebark.scrubber.Scrubber;
-import ninebark.scrubber.journal.CheckTally;
-import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
-import ninebark.storagenode.Disks;
 import ninebark.storagenode.PlacementGroup;
-import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
@@ -98,83 +86,18 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
   private volatile Set<Scheme> examinedSchemes = Set.of();
 
   /**
-   * @param scrubber supplies the failure statistics
    * @param stripeBytes the maximum size of a stripe
-   * @param grace the time from the failure of a drive until it counts as failed
-   * @param scrub the time within which all data is read; if scrubbing is late, the actual time
-   *     counts
-   * @param indexCopies returns the number of disks that hold the index
-   * @param snapshotInterval the time between snapshots of the index
-   * @param hasAzs false if all disks are in one machine
-   * @param timeInUploadCode returns the time from an upload until its data is re-encoded
    */
   public static DurabilityMonitor of(
-      Scrubber scrubber,
-      Supplier<ClusterMap> map,
+      DurabilitySources sources,
       StorageClasses classes,
       DurabilityConfig config,
       Index index,
       AllBuckets buckets,
       long stripeBytes,
-      Duration grace,
-      ScrubConfig scrub,
-      Disks disks,
-      IntSupplier indexCopies,
-      Supplier<List<ShareReport>> keyHolders,
-      Supplier<Optional<MemberStatus>> member,
-      Duration snapshotInterval,
-      boolean hasAzs,
-      Supplier<Duration> timeInUploadCode,
-      InstantSource clock,
       MeterRegistry meters) {
     return new DurabilityMonitor(
-        earlierSchemes ->
-            new LiveClaims.Snapshot(
-                map.get(),
-                scrubber.statistics().failureStatistics(),
-                Rebuilds.of(map.get(), disks::status, scrubber.statistics().rebuilds())
-                    .withShards(storedShards(scrubber)),
-                grace,
-                scrubber.scrub().status().disks().stream()
-                    .flatMap(
-                        disk ->
-                            Stream.of(
-                                scrub.interval(disks.deviceClass(disk.disk())),
-                                Duration.between(disk.oldestUnverified(), clock.instant())))
-                    .max(Duration::compareTo)
-                    .orElse(scrub.longestInterval()),
-                scrubber.repair().status().openByRemainingRedundancy(),
-                disk -> disks.disk(disk).filter(map.get()::isIntact).isEmpty(),
-                indexCopies.getAsInt(),
-                snapshotInterval,
-                hasAzs,
-                new LiveClaims.Reencoding(
-                    // The short days of tests and teaching must not flatter the nines.
-                    Collections.max(List.of(FirstYear.FIRST_DAY, timeInUploadCode.get())),
-                    Stream.concat(
-                            earlierSchemes.stream(),
-                            member.get().stream()
-                                .flatMap(MemberStatus::earlierKindsWithData)
-                                .map(StripeKind::scheme))
-                        .filter(scheme -> !map.get().groups(StripeKind.of(scheme)).isEmpty())
-                        .collect(Collectors.toSet())),
-                keyHolders.get()),
-        classes,
-        config,
-        index,
-        buckets,
-        stripeBytes,
-        meters);
-  }
-
-  /** Returns the number of shards on all disks, as the last consistency check has counted it. */
-  private static long storedShards(Scrubber scrubber) {
-    return scrubber
-        .check()
-        .status()
-        .finished()
-        .map(pass -> pass.tally().get(CheckTally.Count.STORED_SHARDS))
-        .orElse(0L);
+        sources::snapshot, classes, config, index, buckets, stripeBytes, meters);
   }
 
   DurabilityMonitor(
