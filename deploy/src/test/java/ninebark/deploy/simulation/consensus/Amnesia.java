@@ -53,6 +53,7 @@ final class Amnesia {
 
   void loseFolder(Machine machine) throws IOException {
     if (maySuffer(machine)) {
+      machine.cutPower();
       erase(machine);
       if (schedule.random.nextBoolean()) {
         machine.drive.forget(machine.disk);
@@ -67,7 +68,6 @@ final class Amnesia {
   private void erase(Machine machine) throws IOException {
     schedule.log("{} loses its files", machine);
     victim = Optional.of(machine);
-    machine.cutPower();
     machine.drive.forget(machine.folder);
     Folders.delete(machine.folder);
     schedule.groups().forEach(group -> schedule.invariants(group).forget(machine));
@@ -117,6 +117,15 @@ final class Amnesia {
       return;
     }
     try {
+      taken.machine.cutPower();
+      if (!hasWitness(taken)) {
+        schedule.log(
+            "{} is not reverted, because its data drive had not synced its positions",
+            taken.machine);
+        backup = Optional.empty();
+        taken.machine.start();
+        return;
+      }
       erase(taken.machine);
       Files.move(taken.folder(), taken.machine.folder);
     } catch (IOException failure) {
