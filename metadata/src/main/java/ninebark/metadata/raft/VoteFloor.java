@@ -62,11 +62,18 @@ record VoteFloor(TermIndex position, long term, boolean isCertain) {
         members = result.get().members();
       }
     }
-    return members.containsKey(self)
-        ? of(
+    if (!members.containsKey(self)) {
+      return Optional.empty();
+    }
+    var found =
+        of(
             members.size(),
-            members.keySet().stream().flatMap(id -> results.get(id).stream()).toList())
-        : Optional.empty();
+            members.keySet().stream().flatMap(id -> results.get(id).stream()).toList());
+    if (found.isPresent() && !found.get().isCertain) {
+      // A replica that is being removed may have the only copy of a committed entry.
+      return Optional.of(new VoteFloor(longest, found.get().term, false));
+    }
+    return found;
   }
 
   /**

@@ -17,8 +17,6 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <p>Threads: one request at a time.
  */
 record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard) {
-  /** More entries than a leader appends between the two steps of a change of members. */
-  private static final int MAX_CHANGE_ENTRIES = 1000;
 
   /** Returns the reply, whose term and vote are durable by then. */
   RequestVoteReplyProto request(RequestVoteRequestProto request) throws IOException {
@@ -82,27 +80,50 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
   }
 
   /**
-   * Returns the entry before the one that removes this replica. The others may still need its vote,
-   * while Ratis does not let it stand, even if its log is the longest. It may disregard its later
-   * entries, because they are committed only on a majority of the remaining members, and that
-   * majority overlaps each majority of the former members.
+   * Returns the entry that a candidate must have, if the log removes this replica. The others may
+   * still need its vote, while Ratis does not let it stand, even if its log is the longest. It may
+   * disregard its removal and all later entries, because they are committed only on a majority of
+   * the remaining members, and that majority overlaps each majority of the former members.
+   *
+   * <p>If the number of the former members is even, each of their majorities contains a majority of
+   * the remaining ones. The replica then also disregards the uncommitted entries before its
+   * removal, because all running members may lack them. If that number is odd, a majority of the
+   * remaining members needs no further vote.
    */
-  private Optional<TermIndex> lastBeforeRemoval() throws IOException {
+  Optional<TermIndex> lastBeforeRemoval() throws IOException {
     if (isMember(voter.getId())) {
       return Optional.empty();
     }
     var log = voter.getRaftLog();
     long newest = Math.min(voter.getRaftConf().getLogEntryIndex(), log.getNextIndex() - 1);
-    for (long index = newest; index > Math.max(0, newest - MAX_CHANGE_ENTRIES); index--) {
+    var applied =
+        Optional.ofNullable(voter.getStateMachine().getLastAppliedTermIndex())
+            .filter(position -> position.getIndex() > 0);
+    long oldest = Math.min(newest, applied.map(TermIndex::getIndex).orElse(0L));
+    for (long index = newest; index >= Math.max(1, oldest); index--) {
       var entry = log.get(index);
       if (entry != null
           && entry.getConfigurationEntry().getOldPeersList().stream()
               .anyMatch(peer -> peer.getId().equals(voter.getId().toByteString()))) {
+        boolean isEven = entry.getConfigurationEntry().getOldPeersCount() % 2 == 0;
         // A leader changes the members only after an entry of its own term.
-        return Optional.of(TermIndex.valueOf(entry.getTerm(), index - 1));
+        return Optional.of(
+            TermIndex.valueOf(entry.getTerm(), isEven ? lastCommitBefore(index) : index - 1));
       }
     }
-    return Optional.empty();
+    // The first step of the removal is applied, and may have left the log.
+    return applied.filter(position -> position.getIndex() < newest);
+  }
+
+  /** A leader begins a change of members only after it has committed the previous change. */
+  private long lastCommitBefore(long change) throws IOException {
+    var log = voter.getRaftLog();
+    for (long index = change - 1; ; index--) {
+      var entry = index > log.getLastCommittedIndex() ? log.get(index) : null;
+      if (entry == null || entry.hasConfigurationEntry()) {
+        return index;
+      }
+    }
   }
 
   /** Returns true if the log of this replica names a member. */

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import ninebark.metadata.rocks.AppliedPosition;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -62,6 +63,19 @@ class VoteFloorTest {
             (id, _) -> Optional.of(logs.get(id)).filter(_ -> online.contains(id)));
 
     assertThat(floor.map(found -> found.position().getIndex()).orElse(-1L)).isEqualTo(expected);
+  }
+
+  @Test
+  void a_replica_that_is_being_removed_counts_if_no_remaining_member_can_vouch()
+      throws IOException {
+    var floor =
+        VoteFloor.find(
+            "a",
+            TermIndex.valueOf(1, 1),
+            members("ab"),
+            (_, _) -> Optional.of(result(5, true, "a")));
+
+    assertThat(floor.map(VoteFloor::position)).contains(TermIndex.valueOf(1, 5));
   }
 
   private static LogComparison.Result result(long index, boolean isComplete, String members) {

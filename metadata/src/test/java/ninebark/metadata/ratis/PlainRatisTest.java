@@ -54,6 +54,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Shows the faults of Ratis that this package corrects, without any correction. The test plays the
@@ -422,6 +424,43 @@ class PlainRatisTest {
     RatisInternals.cacheEviction(replica.getRaftLog()).close();
     timeOut();
     await("its end", () -> replica.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"abcd, -1, 1", "abcd, 2, 2", "abcd, 4, 3", "abcde, -1, 3"})
+  void the_corrected_vote_of_such_a_member_demands_no_uncommitted_entry_in_a_group_of_four(
+      String former, long commitIndex, long demandedIndex) throws IOException {
+    start("abc");
+    var write =
+        LogEntryProto.newBuilder().setTerm(1).setMetadataEntry(MetadataProto.getDefaultInstance());
+    var removal = entry(1, 4, former.substring(1)).toBuilder();
+    peers(former)
+        .forEach(
+            peer -> removal.getConfigurationEntryBuilder().addOldPeers(peer.getRaftPeerProto()));
+    append(
+        entries(
+                1,
+                entry(1, 0, "abc"),
+                entry(1, 1, former),
+                write.setIndex(2).build(),
+                write.setIndex(3).build(),
+                removal.build())
+            .setLeaderCommit(commitIndex));
+
+    // Neither the hard state nor the guard has a part in this rule.
+    assertThat(new Votes(replica, null, null).lastBeforeRemoval())
+        .contains(TermIndex.valueOf(1, demandedIndex));
+  }
+
+  @Test
+  void the_corrected_vote_needs_no_entry_that_a_snapshot_has_replaced() throws IOException {
+    var position = TermIndex.valueOf(1, 5);
+    rows.snapshot = new FileListSnapshotInfo(List.of(), position);
+    rows.notifyTermIndexUpdated(position.getTerm(), position.getIndex());
+    start("abcd");
+    append(entries(1, entry(1, 6, "bcd")).setPreviousLog(position.toProto()));
+
+    assertThat(new Votes(replica, null, null).lastBeforeRemoval()).contains(position);
   }
 
   @Test

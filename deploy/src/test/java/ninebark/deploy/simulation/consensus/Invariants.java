@@ -487,7 +487,7 @@ final class Invariants {
         .forEach(
             (term, last) -> {
               var before = promised.acknowledged.lowerEntry(term);
-              if (before != null) {
+              if (before != null && !isDispensable(voter, last)) {
                 require(
                     before.getValue().compareTo(last) <= 0,
                     "a vote ignored an acknowledged entry",
@@ -497,6 +497,22 @@ final class Invariants {
                     last);
               }
             });
+  }
+
+  /**
+   * Returns true if a candidate's leader went on to remove the voter, and if any two majorities of
+   * the candidate's members overlap without that voter.
+   */
+  private boolean isDispensable(Machine voter, TermIndex lastOfCandidate) {
+    var next = configurations.higherEntry(lastOfCandidate);
+    if (next == null || next.getKey().getTerm() != lastOfCandidate.getTerm()) {
+      return false;
+    }
+    var former = ids(next.getValue().getOldPeersList());
+    int overlap = 2 * (former.size() / 2 + 1) - former.size();
+    return overlap > 1
+        && former.contains(voter.id)
+        && !ids(next.getValue().getPeersList()).contains(voter.id);
   }
 
   void applying(Machine machine, LogEntryProto entry) {
