@@ -11,13 +11,11 @@ from pathlib import Path
 
 from checks import WAIT_SECONDS, Failure, eventually, expect, require
 
-# Runs in the namespaces of a machine. The machine has enough memory to write large uploads as packs, but too little for
-# the launcher to spend time on its cache for fast starts.
+# Runs in the namespaces of a machine.
 BOOT = r"""
 mount --bind "$1" "$1"
 mount --rbind /dev "$1/dev"
 mount -t proc proc "$1/proc"
-echo 'MemTotal: 1500000 kB' >"$1/run/meminfo"
 mount --bind "$1/run/meminfo" "$1/proc/meminfo"
 echo booted
 exec sleep infinity
@@ -27,12 +25,24 @@ SYSTEMCTL = '#!/bin/sh\necho "$@" >>/run/requests\n'
 # The test starts some forty servers, none of which runs long enough to profit from the JVM's optimizing compiler.
 JAVA_OPTIONS = "-XX:TieredStopAtLevel=1"
 DATA_FOLDERS = ["var/lib/ninebark", "mnt"]
+CACHES = ["var/cache/ninebark/ninebark.aot", "usr/lib/ninebark/lib/ninebark-commands.aot"]
+# The usual memory is enough to write large uploads as packs, but too little for the launcher to make its caches.
+USUAL_MIB, CACHING_MIB = 1465, 1600
 
 addresses = (f"127.0.1.{number}" for number in itertools.count(1))
 
 
 def version_of(package):
     return subprocess.check_output(["dpkg-deb", "--field", package, "Version"], text=True).strip()
+
+
+def link_caches(source, target):
+    for name in CACHES:
+        # Release 0.2.0 has no cache for commands.
+        if (source / name).exists():
+            (target / name).parent.mkdir(parents=True, exist_ok=True)
+            (target / name).unlink(missing_ok=True)
+            (target / name).hardlink_to(source / name)
 
 
 class Machine:
@@ -52,9 +62,13 @@ class Machine:
         (self.root / "usr/bin/systemctl").write_text(SYSTEMCTL)
         (self.root / "usr/bin/systemctl").chmod(0o755)
         (self.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+        self.set_memory(USUAL_MIB)
         boot = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "bash", "-ec", BOOT, "-", self.root]
         self.namespaces = subprocess.Popen(boot, stdout=subprocess.PIPE, text=True)
         expect("booted", self.namespaces.stdout.readline())
+
+    def set_memory(self, mib):
+        (self.root / "run/meminfo").write_text(f"MemTotal: {mib << 10} kB\n")
 
     def command(self, user, *words):
         namespaces = f"/proc/{self.namespaces.pid}/ns"
@@ -77,12 +91,23 @@ class Machine:
         return [] if version.startswith(("0.1.", "0.2.")) else [name]
 
     def install(self, package):
-        """Installs a package, and returns what it has asked of systemd."""
+        """Installs a package, and returns what it has asked of systemd.
+
+        Only the first installation of each package makes the caches for fast starts, and later installations share them.
+        """
+        caches = self.root.with_name(f"caches-{version_of(package)}")
+        is_first = not caches.exists()
         requests = self.root / "run/requests"
         requests.write_text("")
         copy = Path(shutil.copy(package, self.root / "tmp/ninebark.deb"))
-        self.run("apt-get", "install", "-y", "-qq", "--allow-downgrades", "/tmp/ninebark.deb")
+        self.set_memory(CACHING_MIB if is_first else USUAL_MIB)
+        self.run("dpkg", "--install", "--force-unsafe-io", "/tmp/ninebark.deb")
+        self.set_memory(USUAL_MIB)
         copy.unlink()
+        if is_first:
+            link_caches(self.root, caches)
+        else:
+            link_caches(caches, self.root)
         return requests.read_text()
 
     def configure(self, settings, variables=None, drive_count=0):
