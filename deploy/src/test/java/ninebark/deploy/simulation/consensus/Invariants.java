@@ -28,7 +28,9 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogBase;
@@ -89,6 +91,10 @@ final class Invariants {
   private final NavigableMap<Long, Long> firstIndexes = new TreeMap<>();
   private final NavigableMap<Long, Committed> committed = new TreeMap<>();
   private final NavigableMap<TermIndex, RaftConfigurationProto> configurations = new TreeMap<>();
+
+  /** The members that each replica last stood with. Their entry may never have left its log. */
+  private final Map<String, RaftConfiguration> candidacies = new TreeMap<>();
+
   private final NavigableMap<Long, Set<String>> committedMembers = new TreeMap<>();
 
   /** The content of the last entry that a client has submitted. */
@@ -205,6 +211,11 @@ final class Invariants {
             all.add(ids(members.getOldPeersList()));
           }
         });
+    for (var members : candidacies.values()) {
+      if (members.getLogEntryIndex() > committedMembers.lastKey()) {
+        all.add(ids(members.getCurrentPeers().stream().map(RaftPeer::getRaftPeerProto).toList()));
+      }
+    }
     all.removeIf(Set::isEmpty);
     return all;
   }
@@ -217,6 +228,10 @@ final class Invariants {
 
   void sent(Machine sender, Object message) {
     if (message instanceof RequestVoteRequestProto request) {
+      var replica = sender.replicas.get(group);
+      if (replica != null) {
+        candidacies.put(sender.id, schedule.preemptions.without(replica::getRaftConf));
+      }
       if (!request.getPreVote()) {
         checkForgotten(sender, request);
         if (sender.info(group).filter(DivisionInfo::isCandidate).isPresent()) {
