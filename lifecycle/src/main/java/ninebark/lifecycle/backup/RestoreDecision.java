@@ -23,9 +23,9 @@ import ninebark.metadata.RestoreHold;
  *
  * <ol>
  *   <li>The store has no {@linkplain #hasEarlierSource earlier source} with which to compare the
- *       archive. Either it is new, or the operator has asked for exactly this archive: by naming a
- *       moment or a restore point, or by {@code --overwrite} without {@code --take-over}. All users
- *       of the restore point then return.
+ *       archive. Either the store is new, or the operator has asked for exactly this archive: by
+ *       naming a moment or a restore point, or by {@code --overwrite} without {@code --take-over}.
+ *       All users of the restore point then return.
  *   <li>The archive's identities are newer than those of all earlier sources, and the user was
  *       deleted after the archive was written.
  * </ol>

@@ -57,7 +57,8 @@ final class Appends {
     var uncommitted = request.toBuilder().setLeaderCommit(-1).build();
     var info = replica.getInfo();
     if (!info.isFollower()) {
-      // Ratis waits for the threads of the former role, which may need the lock.
+      // A heartbeat makes the replica a follower first. It is passed without the lock, because
+      // Ratis waits for the threads of the former role, which may need it.
       var _ = pass(uncommitted.toBuilder().clearEntries().clearPreviousLog().build());
     }
     synchronized (replica) {

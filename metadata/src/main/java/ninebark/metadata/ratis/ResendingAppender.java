@@ -21,7 +21,8 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  * committed its first, so the group would stand still for good.
  *
  * <p>After the last chunk of a snapshot, Ratis waits without a timeout, and sends no heartbeats. If
- * the follower loses its power at that moment, nothing would show that the connection is dead.
+ * the follower loses its power at that moment, nothing would show that the connection is dead. So
+ * this class reconnects if the follower stays silent, which makes Ratis repeat the transfer.
  */
 final class ResendingAppender extends GrpcLogAppender {
   /** Opens when the last transfer of a snapshot has ended. Only the appender's thread sets it. */

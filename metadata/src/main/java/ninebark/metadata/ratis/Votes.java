@@ -115,7 +115,10 @@ record Votes(RaftServer.Division voter, HardState hardState, RequestGuard guard)
     return applied.filter(position -> position.getIndex() < newest);
   }
 
-  /** A leader begins a change of members only after it has committed the previous change. */
+  /**
+   * Returns the last index before a change of members that is known to be committed. That includes
+   * the previous change, because a leader commits one change before it begins the next.
+   */
   private long lastCommitBefore(long change) throws IOException {
     var log = voter.getRaftLog();
     for (long index = change - 1; ; index--) {
