@@ -116,6 +116,10 @@ final class CatalogRestore {
     if (decision.suppliesSettings(here.documents().contains(BucketRestore.RESTORING))) {
       boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
       bucket.finish(here, request, order, isWhole);
+    } else if (decision.records() != RestoreDecision.Records.ALL_LOST) {
+      transcript.problem(
+          "bucket %1$s: the tier's settings are not restored, because the backup has supplied none, and the tier may have a revoked policy. If you want them: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Then, or if you do not: ninebark lifecycle tier resume %3$s"
+              .formatted(here.name(), request.from(), request.tier().orElseThrow()));
     }
   }
 

@@ -159,13 +159,9 @@ record RestoreDecision(
     if (records == Records.ALL_LOST) {
       return Identities.IGNORE;
     }
-    if (backup == BackupAge.NEWER && earlier.identityEpoch() <= 0) {
-      // The backup's epoch is unknown if its settings are lost, so the dates must decide.
-      return Identities.IGNORE;
-    }
-    if (followsUnfinishedBackup && request.takesOver() && earlier.identityEpoch() <= 0) {
-      // Neither the epoch nor the date of that backup is known, so this tier may be older.
-      return Identities.REPORT_MISSING;
+    if (mayPredateBackup() && earlier.identityEpoch() <= 0) {
+      // The backup's epoch is unknown if its settings are lost, so dates or the operator decide.
+      return backup == BackupAge.NEWER ? Identities.IGNORE : Identities.REPORT_MISSING;
     }
     if (store == Store.RECOVERED && search == Search.FELL_BACK && recreated.isEmpty()) {
       // The archive may have been set back to an earlier store, whose epochs mean nothing here.
@@ -178,6 +174,15 @@ record RestoreDecision(
       return Identities.EXCLUDE_OLDER;
     }
     return hasEarlierSource() || request.overwrites() ? Identities.REPLACE : Identities.ADD_MISSING;
+  }
+
+  /**
+   * Returns true for a tier that must not replace the users and settings that the backup has lost,
+   * because they may have been revoked in between. Either the tier is older than the backup, or the
+   * backup's date is unknown because an earlier command has restored it.
+   */
+  private boolean mayPredateBackup() {
+    return backup == BackupAge.NEWER || (followsUnfinishedBackup && request.takesOver());
   }
 
   /**
@@ -212,7 +217,7 @@ record RestoreDecision(
    *     the tier may have a revoked policy
    */
   boolean suppliesSettings(boolean lacksSettings) {
-    return records != Records.ALL_LOST && !(backup == BackupAge.NEWER && lacksSettings);
+    return records != Records.ALL_LOST && !(mayPredateBackup() && lacksSettings);
   }
 
   /** Returns true if the archive may add the versions that a bucket lacks. */

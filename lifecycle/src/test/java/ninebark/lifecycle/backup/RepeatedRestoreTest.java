@@ -215,8 +215,18 @@ class RepeatedRestoreTest {
 
     var byTwoCommands = later.successor();
     assertThat(problems(byTwoCommands.recover(List.of()))).isNotEmpty();
-    var _ = byTwoCommands.recoverFromTiers(Map.of("COLD", tier));
-    assertThat(byTwoCommands.identities.export()).isEmpty();
+    for (int attempt = 0; attempt < 2; attempt++) {
+      var found = problems(byTwoCommands.recoverFromTiers(Map.of("COLD", tier)));
+      assertThat(byTwoCommands.identities.export()).isEmpty();
+      assertThat(byTwoCommands.index.query(new Query.ReadDocument(byTwoCommands.bucket(), policy)))
+          .isEmpty();
+      assertThat(found.toString().contains("the tier's settings")).isEqualTo(losesSettings);
+    }
+
+    // The command that the problem names supplies the settings, but replaces none.
+    var _ = byTwoCommands.restoreBucketFromTier(tier);
+    var wanted = byTwoCommands.index.query(new Query.ReadDocument(byTwoCommands.bucket(), policy));
+    assertThat(wanted.isPresent()).isEqualTo(losesSettings);
   }
 
   @Test

@@ -193,11 +193,13 @@ class RestoreDecisionTest {
     assertRule(
         it -> it.records() == Records.ALL_LOST,
         it -> !it.suppliesSettings(true) && !it.suppliesSettings(false));
+    Predicate<RestoreDecision> mayBeOlder =
+        it ->
+            it.backup() == BackupAge.NEWER
+                || (it.followsUnfinishedBackup() && it.request().takesOver());
     assertRule(
         it -> it.records() != Records.ALL_LOST,
-        it ->
-            it.suppliesSettings(false)
-                && it.suppliesSettings(true) == (it.backup() != BackupAge.NEWER));
+        it -> it.suppliesSettings(false) && it.suppliesSettings(true) != mayBeOlder.test(it));
   }
 
   @ParameterizedTest

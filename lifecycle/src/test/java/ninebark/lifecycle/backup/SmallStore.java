@@ -322,6 +322,17 @@ final class SmallStore {
     return recover(Optional.empty(), tiers, List.of());
   }
 
+  /** Copies the bucket from a tier, without taking the tier over. */
+  Transcript.Page restoreBucketFromTier(MemoryProvider tier)
+      throws IOException, InterruptedException {
+    var transcript = new Transcript();
+    var scope = new RestoreScope(Optional.empty(), Optional.of(BUCKET), "");
+    var request =
+        new RestoreRequest(accessOf(TIER), scope, List.of(), false, Optional.of(TIER), false);
+    new StoreRestore(target(), request, tier, transcript).run();
+    return transcript.page(0);
+  }
+
   private RestoreTarget target() {
     return new RestoreTarget(
         index,
