@@ -45,6 +45,8 @@ class ExplorerTest {
 
   private void exploreInOneProcess(long first, long last, long seconds)
       throws IOException, InterruptedException {
+    // The new process can access files only within a schedule, so it cannot remove the old ones.
+    Folders.delete(folder.resolve("machines"));
     var options =
         List.of(
             "--add-opens=java.base/java.io=ALL-UNNAMED",
