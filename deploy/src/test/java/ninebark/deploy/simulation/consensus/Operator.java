@@ -65,11 +65,8 @@ final class Operator {
     insist(() -> schedule.load.createBucket(index));
     if (schedule.isSplit) {
       var from = new KeyPosition(schedule.load.bucket.orElseThrow(), Load.KEYS.getLast());
-      insist(
-          () ->
-              index.submit(
-                  new Command.SplitPartition(
-                      from, Schedule.PARTITION, schedule.founders.replicas().subList(0, 3))));
+      var replicas = schedule.founders.replicas().subList(0, schedule.splitReplicaCount());
+      insist(() -> index.submit(new Command.SplitPartition(from, Schedule.PARTITION, replicas)));
     }
     isReady = true;
     begun.join();
@@ -96,11 +93,15 @@ final class Operator {
   }
 
   private void movePartition() throws IOException {
-    var replicas = new ArrayList<>(schedule.founders.replicas());
-    Collections.shuffle(replicas, schedule.random);
-    var partition = index.partitions().getLast().query(new Query.ReadPartitionBounds()).own();
-    schedule.log("the partition moves to {}", replicas.subList(0, 3));
-    index.submit(new Command.PlacePartition(partition.orElseThrow(), replicas.subList(0, 3)));
+    var partition =
+        index.partitions().getLast().query(new Query.ReadPartitionBounds()).own().orElseThrow();
+    // As in a large cluster, the partition first shrinks to three replicas, one at a time.
+    int count = partition.replicas().size();
+    var servers = new ArrayList<>(count > 3 ? partition.replicas() : schedule.founders.replicas());
+    Collections.shuffle(servers, schedule.random);
+    var replicas = servers.subList(0, Math.max(3, count - 1));
+    schedule.log("the partition moves to {}", replicas);
+    index.submit(new Command.PlacePartition(partition, replicas));
   }
 
   private void changeServers() throws IOException {

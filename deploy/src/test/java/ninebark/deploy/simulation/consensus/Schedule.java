@@ -122,12 +122,21 @@ final class Schedule {
     founders = new IndexGroup(ROOT, everyServer.peers().subList(0, founderCount));
     addGroup(ROOT, founderCount);
     if (isSplit) {
-      addGroup(PARTITION, 3);
+      addGroup(PARTITION, splitReplicaCount());
     }
     preemptions = new Preemptions(this);
     faults = new Nemesis(this);
     load = new Load(this);
     operator = new Operator(this);
+  }
+
+  /**
+   * Returns the number of servers on which the new partition begins. Each majority that can commit
+   * the split must contain a majority of them. The store ensures that by taking all servers, but
+   * three of four suffice too, and leave a server to which the partition can move at once.
+   */
+  int splitReplicaCount() {
+    return founders.peers().size() == 4 ? 3 : founders.peers().size();
   }
 
   private void addGroup(UUID group, int memberCount) {
