@@ -113,12 +113,12 @@ final class CatalogRestore {
       transcript.note("bucket %s: has nothing newer".formatted(here.name()));
       versions.repairIn(here);
     }
-    if (decision.suppliesSettings(here.documents().contains(BucketRestore.RESTORING))) {
+    if (decision.suppliesSettings(id, here.documents().contains(BucketRestore.RESTORING))) {
       boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
       bucket.finish(here, request, order, isWhole);
     } else if (decision.records() != RestoreDecision.Records.ALL_LOST) {
       transcript.problem(
-          "bucket %1$s: the tier's settings are not restored, because the backup has supplied none, and the tier may have a revoked policy. If you want them: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Then, or if you do not: ninebark lifecycle tier resume %3$s"
+          "bucket %1$s: the tier's settings are not restored, because they may have been revoked before the backup, which has supplied none. If the restore of the backup was interrupted, repeat it. If you want the tier's settings, and also its versions that were deleted later: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Then, or if you do not: ninebark lifecycle tier resume %3$s"
               .formatted(here.name(), request.from(), request.tier().orElseThrow()));
     }
   }

@@ -36,8 +36,8 @@ import ninebark.metadata.RestoreHold;
  * @param earlier the hold as the earlier sources have left it
  * @param recreated the archive's buckets that earlier sources have recreated here; empty unless the
  *     request {@linkplain RestoreRequest#mergesSources merges sources}
- * @param followsUnfinishedBackup true for a tier after an earlier command that has restored the
- *     backup only in part
+ * @param followsUnfinishedBackup true for a tier after an earlier command that may have restored
+ *     the backup only in part
  * @param identityEpoch of the restore point; it rises with each change of the identities
  */
 record RestoreDecision(
@@ -216,8 +216,9 @@ record RestoreDecision(
    * @param lacksSettings true if no source has supplied any yet. If a newer backup has lost them,
    *     the tier may have a revoked policy
    */
-  boolean suppliesSettings(boolean lacksSettings) {
-    return records != Records.ALL_LOST && !(mayPredateBackup() && lacksSettings);
+  boolean suppliesSettings(BucketId id, boolean lacksSettings) {
+    boolean areLostInBackup = recreated.contains(id) && lacksSettings;
+    return records != Records.ALL_LOST && !(areLostInBackup && mayPredateBackup());
   }
 
   /** Returns true if the archive may add the versions that a bucket lacks. */

@@ -230,6 +230,22 @@ class RepeatedRestoreTest {
   }
 
   @Test
+  void a_second_command_takes_the_settings_of_a_bucket_that_only_the_tier_has() throws Exception {
+    var tier = new MemoryProvider();
+    var cors = DocumentName.of("cors");
+    var _ = lost.backUp();
+    lost.index.submit(new Command.CreateBucket(new BucketName("later"), SmallStore.OWNER, "here"));
+    var created = lost.index.findBucket("later").orElseThrow();
+    lost.index.submit(new Command.PutDocument(created.id(), cors, "current"));
+    var _ = lost.writeTier(tier);
+
+    var store = lost.successor();
+    assertThat(problems(store.recover(List.of()))).isEmpty();
+    assertThat(problems(store.recoverFromTiers(Map.of("COLD", tier)))).isEmpty();
+    assertThat(store.index.findBucket("later").orElseThrow().documents()).contains(cors);
+  }
+
+  @Test
   void a_repetition_restores_a_setting_that_the_first_attempt_could_not_read() throws Exception {
     var policy = DocumentName.of("policy");
     lost.index.submit(new Command.PutDocument(lost.bucket(), policy, "deny"));

@@ -192,14 +192,17 @@ class RestoreDecisionTest {
   void an_older_tier_does_not_replace_the_settings_that_the_backup_has_lost() {
     assertRule(
         it -> it.records() == Records.ALL_LOST,
-        it -> !it.suppliesSettings(true) && !it.suppliesSettings(false));
+        it -> !it.suppliesSettings(OLD, true) && !it.suppliesSettings(OLD, false));
     Predicate<RestoreDecision> mayBeOlder =
         it ->
             it.backup() == BackupAge.NEWER
                 || (it.followsUnfinishedBackup() && it.request().takesOver());
     assertRule(
         it -> it.records() != Records.ALL_LOST,
-        it -> it.suppliesSettings(false) && it.suppliesSettings(true) != mayBeOlder.test(it));
+        it ->
+            it.suppliesSettings(OLD, false)
+                && it.suppliesSettings(OLD, true)
+                    != (it.recreated().contains(OLD) && mayBeOlder.test(it)));
   }
 
   @ParameterizedTest
