@@ -143,7 +143,9 @@ class RecoverClusterTest {
       put(s3, 2, 4);
       // Each partition has its own snapshots; the recovery merges them.
       var replica = folder.resolve("index-1.yaml").toString();
-      assertThat(TopCommands.run("index", "split", "kept/object-2", "--config", replica)).isZero();
+      Await.await(
+          TIMEOUT,
+          () -> TopCommands.run("index", "split", "kept/object-2", "--config", replica) == 0);
       double before = copies();
       Await.await(TIMEOUT, () -> copies() >= before + 3);
       assertThat(

@@ -19,9 +19,6 @@ public final class PartitionSplit {
   public static Partition at(KeyPosition from, Index index, PartitionBalancer balancer)
       throws IOException {
     var rows = PartitionList.read(index, SplitLimits.DEFAULT).partitions();
-    if (!PartitionBalancer.isSettled(rows)) {
-      throw new IOException("the index is not split: a replica is being moved");
-    }
     var owner =
         rows.stream()
             .flatMap(row -> row.partition().stream())
@@ -32,7 +29,9 @@ public final class PartitionSplit {
         owner.isPresent()
             ? owner.get().replicas()
             : servers.stream().map(PartitionPlacement.Server::replica).toList();
-    var obstacle = PartitionPlacement.memoryObstacle(servers, replicas);
+    var obstacle =
+        SplitObstacles.findInReplicas(rows)
+            .or(() -> PartitionPlacement.memoryObstacle(servers, replicas));
     if (obstacle.isPresent()) {
       throw new IOException("the index is not split: " + obstacle.get());
     }

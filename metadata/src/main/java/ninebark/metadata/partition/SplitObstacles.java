@@ -3,12 +3,13 @@ package ninebark.metadata.partition;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.state.PartitionState;
 
-/** Finds uses of a store that do not work yet in an index with several partitions. */
+/** Finds the reasons why the index cannot be split now. */
 public final class SplitObstacles {
   private static final int PAGE = 1_000;
 
@@ -20,8 +21,9 @@ public final class SplitObstacles {
    * @param partitions all of them
    */
   static Optional<String> find(Index index, List<PartitionList.Row> partitions) throws IOException {
-    if (!PartitionBalancer.isSettled(partitions)) {
-      return Optional.of("a replica is being moved");
+    var obstacle = findInReplicas(partitions);
+    if (obstacle.isPresent()) {
+      return obstacle;
     }
     return partitions.stream().allMatch(row -> row.use().isTrimmed())
         ? find(index)
@@ -42,5 +44,25 @@ public final class SplitObstacles {
       }
       from = new BucketId(page.getLast().id().value() + 1);
     }
+  }
+
+  /**
+   * Returns the reason why the replicas are not ready for a split; empty if they are. A replica
+   * that is away may later receive a snapshot instead of the split's entry. The new partition
+   * cannot elect its first leader unless a majority has applied that entry.
+   */
+  static Optional<String> findInReplicas(List<PartitionList.Row> partitions) {
+    if (!PartitionBalancer.isSettled(partitions)) {
+      return Optional.of("a replica is being moved");
+    }
+    for (var row : partitions) {
+      var members = row.use().members();
+      for (var id : new TreeSet<>(members.all())) {
+        if (!members.responsive().contains(id) || members.lagging().contains(id)) {
+          return Optional.of("the replica %s does not respond or has not caught up".formatted(id));
+        }
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.BucketId;
@@ -141,6 +142,20 @@ class PartitionSplitterTest {
     assertThat(splits).isEmpty();
     measure(1, use(101, 0, true));
     assertThat(splits).hasSize(1);
+  }
+
+  @Test
+  void no_partition_is_split_while_a_replica_is_silent_or_lags() throws Exception {
+    var all = Set.of("r1", "r2", "r3");
+    measureLarge(new PartitionUse.Members("r1", all, Set.of("r1", "r2"), Set.of(), true));
+    measureLarge(new PartitionUse.Members("r1", all, all, Set.of("r3"), true));
+    assertThat(splits).isEmpty();
+    measureLarge(new PartitionUse.Members("r1", all, all, Set.of(), true));
+    assertThat(splits).hasSize(1);
+  }
+
+  private void measureLarge(PartitionUse.Members members) throws IOException {
+    measure(9, new PartitionUse(members, 9, 101, 0, Optional.empty(), true, Optional.empty()));
   }
 
   private void measureTwo(int count, PartitionUse first, PartitionUse second) throws IOException {
