@@ -135,9 +135,13 @@ public final class LocalDisks implements Disks {
       return Optional.of(open(new Found(folder, identity), ReplayProgress.UNTIL_DONE));
     }
 
-    /** Searches all folders for a disk and opens it. */
+    /**
+     * Searches all folders for a disk and opens it. The folders of other disks are only read,
+     * because an operator may be emptying or unmounting one of them.
+     */
     Optional<ShardStore> open(DiskId disk, ReplayProgress progress) throws IOException {
-      var found = Optional.ofNullable(find(dataFolder, cluster).disks.get(disk));
+      var own = diskFolders(dataFolder).stream().filter(folder -> mayHold(folder, disk)).toList();
+      var found = Optional.ofNullable(find(own, cluster).disks.get(disk));
       return found.isPresent() ? Optional.of(open(found.get(), progress)) : Optional.empty();
     }
   }
@@ -343,18 +347,7 @@ public final class LocalDisks implements Disks {
    * exist.
    */
   public static boolean wereUsed(Path dataFolder) throws IOException {
-    var root = dataFolder.resolve(FOLDER);
-    if (!Files.isDirectory(root)) {
-      return false;
-    }
-    for (var az : children(root)) {
-      for (var folder : children(az)) {
-        if (wasUsed(folder)) {
-          return true;
-        }
-      }
-    }
-    return false;
+    return diskFolders(dataFolder).stream().anyMatch(LocalDisks::wasUsed);
   }
 
   /** Returns true if the disk was ever opened, which creates its index. */
@@ -576,17 +569,43 @@ public final class LocalDisks implements Disks {
     }
   }
 
+  /** Returns the folders that may hold disks, in all AZs. */
+  private static List<Path> diskFolders(Path dataFolder) throws IOException {
+    var root = dataFolder.resolve(FOLDER);
+    var folders = new ArrayList<Path>();
+    if (Files.isDirectory(root)) {
+      for (var az : children(root)) {
+        folders.addAll(children(az));
+      }
+    }
+    return folders;
+  }
+
+  /**
+   * Returns true if a folder has the identity of a disk, or one in a newer format, which the search
+   * must report. Writes nothing.
+   */
+  private static boolean mayHold(Path folder, DiskId disk) {
+    try {
+      return StalledDevices.call(folder, () -> identity(folder))
+          .filter(found -> found.disk().equals(disk))
+          .isPresent();
+    } catch (FormatVersionException _) {
+      return true;
+    } catch (IOException unreadable) {
+      LOG.debug("{}: its identity cannot be read", folder, unreadable);
+      return false;
+    }
+  }
+
   private static Folders find(Path dataFolder, UUID cluster) throws IOException {
+    return find(diskFolders(dataFolder), cluster);
+  }
+
+  /** Identifies the disks in some folders, and makes a synced write to each to see if it stalls. */
+  private static Folders find(List<Path> folders, UUID cluster) throws IOException {
     Map<DiskId, Found> found = new HashMap<>();
     var all = new Folders(found, new TreeMap<>(), new HashMap<>());
-    var root = dataFolder.resolve(FOLDER);
-    if (!Files.isDirectory(root)) {
-      return all;
-    }
-    var folders = new ArrayList<Path>();
-    for (var az : children(root)) {
-      folders.addAll(children(az));
-    }
     var stalled = StalledDevices.among(folders);
     for (var folder : folders) {
       if (stalled.contains(folder)) {

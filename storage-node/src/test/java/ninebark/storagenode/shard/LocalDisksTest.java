@@ -21,6 +21,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.file.Folders;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -196,6 +197,43 @@ class LocalDisksTest {
     await(() -> disks.disk(id(0)).isPresent());
     assertThat(disks.status(id(1)).fault()).isEmpty();
     assertThat(holds(1, 7)).isTrue();
+  }
+
+  @Test
+  void a_released_drive_can_be_emptied_while_another_disk_is_being_searched_for() throws Exception {
+    Files.move(folderOf(0), folder.resolve("elsewhere"));
+    disks.replace(id(1));
+    await(() -> disks.status(id(0)).state() == DiskState.OFFLINE);
+    await(() -> disks.status(id(1)).fault().equals(Optional.of(DiskFault.REPLACED)));
+
+    // The identity goes last, so that a whole search falls into the emptying.
+    var identity = folderOf(1).resolve(IdentityFormat.FILE);
+    try (var entries = Files.list(folderOf(1))) {
+      for (var entry : entries.filter(one -> !one.equals(identity)).toList()) {
+        Folders.delete(entry);
+      }
+    }
+    Files.move(folder.resolve("elsewhere"), folderOf(0));
+    await(() -> disks.disk(id(0)).isPresent());
+
+    assertThat(folderOf(1)).isDirectoryNotContaining(entry -> !entry.equals(identity));
+    Files.delete(identity);
+    await(() -> disks.disk(id(1)).isPresent());
+  }
+
+  @Test
+  void a_disk_returns_although_a_drive_of_another_store_was_mounted_beside_it() throws Exception {
+    Files.move(folderOf(0), folder.resolve("elsewhere"));
+    await(() -> disks.status(id(0)).state() == DiskState.OFFLINE);
+    var layout = new LocalDisks.Layout("az-1", "node-1", 1);
+    var _ =
+        LocalDisks.make(
+            folderOf(3), new UUID(3, 4), layout, ShardStoreConfig.DEFAULT, 1, UUID::randomUUID);
+
+    Files.move(folder.resolve("elsewhere"), folderOf(0));
+
+    await(() -> disks.disk(id(0)).isPresent());
+    assertThat(folderOf(3).resolve(DeviceMonitor.PROBE_FILE)).doesNotExist();
   }
 
   @Test
