@@ -113,13 +113,16 @@ final class CatalogRestore {
       transcript.note("bucket %s: has nothing newer".formatted(here.name()));
       versions.repairIn(here);
     }
-    if (decision.suppliesSettings(id, here.documents().contains(BucketRestore.RESTORING))) {
-      boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
-      bucket.finish(here, request, order, isWhole);
-    } else if (decision.records() != RestoreDecision.Records.ALL_LOST) {
-      transcript.problem(
-          "bucket %1$s: the tier's settings are not restored, because they may have been revoked before the backup, which has supplied none. If the restore of the backup was interrupted, repeat it. If you want the tier's settings, and also its versions that were deleted later: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Then, or if you do not: ninebark lifecycle tier resume %3$s"
-              .formatted(here.name(), request.from(), request.tier().orElseThrow()));
+    switch (decision.settings(id, here.documents().contains(BucketRestore.RESTORING))) {
+      case RESTORE -> {
+        boolean isWhole = transcript.problemCount() == problemCount && manifest.hasAllChanges();
+        bucket.finish(here, request, order, isWhole);
+      }
+      case LOST -> {}
+      case POSSIBLY_REVOKED ->
+          transcript.problem(
+              "bucket %1$s: has no settings, because the backup has supplied none and the tier's settings may contain a revoked policy. If the restore of the backup was interrupted, repeat it. To accept the tier's settings, together with its versions that were deleted later: ninebark backup restore s3://%1$s --from %2$s --tier %3$s. Whether you accept them or not, finish with: ninebark lifecycle tier resume %3$s"
+                  .formatted(here.name(), request.from(), request.tier().orElseThrow()));
     }
   }
 

@@ -36,8 +36,8 @@ import ninebark.metadata.RestoreHold;
  * @param earlier the hold as the earlier sources have left it
  * @param recreated the archive's buckets that earlier sources have recreated here; empty unless the
  *     request {@linkplain RestoreRequest#mergesSources merges sources}
- * @param followsUnfinishedBackup true for a tier after an earlier command that may have restored
- *     the backup only in part
+ * @param followsSeparateBackup true for a tier if an earlier command of this hold has restored the
+ *     backup, or has begun to
  * @param identityEpoch of the restore point; it rises with each change of the identities
  */
 record RestoreDecision(
@@ -46,7 +46,7 @@ record RestoreDecision(
     RestoreHold.State earlier,
     Set<BucketId> recreated,
     BackupAge backup,
-    boolean followsUnfinishedBackup,
+    boolean followsSeparateBackup,
     Search search,
     Records records,
     long identityEpoch) {
@@ -148,6 +148,20 @@ record RestoreDecision(
     NOT_IN_LIVE_STORE
   }
 
+  /** The decision on the settings of one bucket. */
+  enum Settings {
+    /**
+     * They are restored, unless the bucket has {@linkplain SourceOrder#hasSettingsOf newer ones}.
+     */
+    RESTORE,
+    /** The archive has lost them. */
+    LOST,
+    /**
+     * The backup has supplied none, and those of the tier may be older, so the operator decides.
+     */
+    POSSIBLY_REVOKED
+  }
+
   /** Returns what the archive may do to the identities. The first rule that applies decides. */
   Identities identities() {
     if (request.scope().bucket().isPresent()) {
@@ -182,7 +196,7 @@ record RestoreDecision(
    * backup's date is unknown because an earlier command has restored it.
    */
   private boolean mayPredateBackup() {
-    return backup == BackupAge.NEWER || (followsUnfinishedBackup && request.takesOver());
+    return backup == BackupAge.NEWER || (followsSeparateBackup && request.takesOver());
   }
 
   /**
@@ -210,15 +224,17 @@ record RestoreDecision(
   }
 
   /**
-   * Returns true if the archive may supply a bucket's settings, provided that the bucket has no
-   * {@linkplain SourceOrder#hasSettingsOf newer ones}.
+   * Returns what the archive may do to the settings of a bucket.
    *
    * @param lacksSettings true if no source has supplied any yet. If a newer backup has lost them,
    *     the tier may have a revoked policy
    */
-  boolean suppliesSettings(BucketId id, boolean lacksSettings) {
+  Settings settings(BucketId id, boolean lacksSettings) {
+    if (records == Records.ALL_LOST) {
+      return Settings.LOST;
+    }
     boolean areLostInBackup = recreated.contains(id) && lacksSettings;
-    return records != Records.ALL_LOST && !(areLostInBackup && mayPredateBackup());
+    return areLostInBackup && mayPredateBackup() ? Settings.POSSIBLY_REVOKED : Settings.RESTORE;
   }
 
   /** Returns true if the archive may add the versions that a bucket lacks. */

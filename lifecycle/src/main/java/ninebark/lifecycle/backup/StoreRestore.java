@@ -132,7 +132,7 @@ final class StoreRestore {
             hold.state(),
             request.mergesSources() ? recreatedBuckets(buckets) : Set.of(),
             BackupAge.of(backup, manifest),
-            backup.isEmpty() && followsUnfinishedBackup(hold.state()),
+            backup.isEmpty() && archive.isTier() && hold.received(Optional.empty()).isPresent(),
             search,
             Records.of(saved),
             saved.settings().identityEpoch());
@@ -146,7 +146,9 @@ final class StoreRestore {
     restoreRetention(manifest);
     var catalog = new CatalogRestore(target, source, point, decision, shared, transcript);
     boolean followsFailedBackup =
-        backup.isPresent() ? earlierProblemCount > 0 : decision.followsUnfinishedBackup();
+        backup.isPresent()
+            ? earlierProblemCount > 0
+            : decision.followsSeparateBackup() && decision.earlier().isUnfinished();
     for (var bucket : buckets) {
       catalog.restore(bucket, followsFailedBackup);
     }
@@ -193,13 +195,6 @@ final class StoreRestore {
             }
           });
     }
-  }
-
-  /** Returns true for a tier after an earlier command that has restored the backup in part. */
-  private boolean followsUnfinishedBackup(RestoreHold.State earlier) throws IOException {
-    return archive.isTier()
-        && earlier.isUnfinished()
-        && hold.received(Optional.empty()).isPresent();
   }
 
   private void noteDataInTier(TierCopies copies) {

@@ -227,6 +227,10 @@ class RepeatedRestoreTest {
     var _ = byTwoCommands.restoreBucketFromTier(tier);
     var wanted = byTwoCommands.index.query(new Query.ReadDocument(byTwoCommands.bucket(), policy));
     assertThat(wanted.isPresent()).isEqualTo(losesSettings);
+
+    // The success of that command says nothing about the users that the backup has lost.
+    var _ = byTwoCommands.takeOver(tier);
+    assertThat(byTwoCommands.identities.export()).isEmpty();
   }
 
   @Test

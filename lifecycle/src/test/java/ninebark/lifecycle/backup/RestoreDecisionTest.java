@@ -14,6 +14,7 @@ import ninebark.lifecycle.backup.RestoreDecision.BucketFate;
 import ninebark.lifecycle.backup.RestoreDecision.Identities;
 import ninebark.lifecycle.backup.RestoreDecision.Records;
 import ninebark.lifecycle.backup.RestoreDecision.Search;
+import ninebark.lifecycle.backup.RestoreDecision.Settings;
 import ninebark.lifecycle.backup.RestoreDecision.Store;
 import ninebark.lifecycle.backup.RestoreDecision.Uploads;
 import ninebark.metadata.BucketId;
@@ -64,7 +65,7 @@ class RestoreDecisionTest {
               for (var search : Search.values()) {
                 for (var records : Records.values()) {
                   var earlier = hold(RestoreHold.Scope.STORE, epoch);
-                  for (boolean isUnfinished : List.of(false, true)) {
+                  for (boolean followsSeparateBackup : List.of(false, true)) {
                     all.add(
                         new RestoreDecision(
                             asked.request(),
@@ -72,7 +73,7 @@ class RestoreDecisionTest {
                             earlier,
                             recreated,
                             backup,
-                            isUnfinished,
+                            followsSeparateBackup,
                             search,
                             records,
                             5));
@@ -118,7 +119,7 @@ class RestoreDecisionTest {
             it -> it.backup() == BackupAge.NEWER && it.earlier().identityEpoch() == 0,
             "the backup of an earlier command has no epoch",
             it ->
-                it.followsUnfinishedBackup()
+                it.followsSeparateBackup()
                     && it.request().takesOver()
                     && it.earlier().identityEpoch() == 0,
             "they may be those of another store",
@@ -154,7 +155,7 @@ class RestoreDecisionTest {
                   it.earlier(),
                   it.recreated(),
                   it.backup(),
-                  it.followsUnfinishedBackup(),
+                  it.followsSeparateBackup(),
                   it.search(),
                   Records.IDENTITIES_LOST,
                   it.identityEpoch());
@@ -192,17 +193,19 @@ class RestoreDecisionTest {
   void an_older_tier_does_not_replace_the_settings_that_the_backup_has_lost() {
     assertRule(
         it -> it.records() == Records.ALL_LOST,
-        it -> !it.suppliesSettings(OLD, true) && !it.suppliesSettings(OLD, false));
+        it -> it.settings(OLD, true) == Settings.LOST && it.settings(OLD, false) == Settings.LOST);
     Predicate<RestoreDecision> mayBeOlder =
         it ->
             it.backup() == BackupAge.NEWER
-                || (it.followsUnfinishedBackup() && it.request().takesOver());
+                || (it.followsSeparateBackup() && it.request().takesOver());
     assertRule(
         it -> it.records() != Records.ALL_LOST,
         it ->
-            it.suppliesSettings(OLD, false)
-                && it.suppliesSettings(OLD, true)
-                    != (it.recreated().contains(OLD) && mayBeOlder.test(it)));
+            it.settings(OLD, false) == Settings.RESTORE
+                && it.settings(OLD, true)
+                    == (it.recreated().contains(OLD) && mayBeOlder.test(it)
+                        ? Settings.POSSIBLY_REVOKED
+                        : Settings.RESTORE));
   }
 
   @ParameterizedTest

@@ -325,10 +325,21 @@ final class SmallStore {
   /** Copies the bucket from a tier, without taking the tier over. */
   Transcript.Page restoreBucketFromTier(MemoryProvider tier)
       throws IOException, InterruptedException {
+    return restoreFromTier(tier, Optional.of(BUCKET), false);
+  }
+
+  /** Does what {@code backup restore --tier COLD --take-over} does. */
+  Transcript.Page takeOver(MemoryProvider tier) throws IOException, InterruptedException {
+    return restoreFromTier(tier, Optional.empty(), true);
+  }
+
+  private Transcript.Page restoreFromTier(
+      MemoryProvider tier, Optional<String> bucket, boolean takesOver)
+      throws IOException, InterruptedException {
     var transcript = new Transcript();
-    var scope = new RestoreScope(Optional.empty(), Optional.of(BUCKET), "");
+    var scope = new RestoreScope(Optional.empty(), bucket, "");
     var request =
-        new RestoreRequest(accessOf(TIER), scope, List.of(), false, Optional.of(TIER), false);
+        new RestoreRequest(accessOf(TIER), scope, List.of(), false, Optional.of(TIER), takesOver);
     new StoreRestore(target(), request, tier, transcript).run();
     return transcript.page(0);
   }
