@@ -55,6 +55,11 @@ public record PartitionUse(
       return new Members(leader, Set.of(leader), Set.of(leader), Set.of(), true);
     }
 
+    /** Returns true if a replica belongs to the group, responds, and does not lag. */
+    public boolean keepsUp(String id) {
+      return all.contains(id) && responsive.contains(id) && !lagging.contains(id);
+    }
+
     /** Returns true if all replicas are where they should be, respond, and keep up. */
     public boolean isComplete() {
       return isSettled && responsive.containsAll(all) && lagging.isEmpty();

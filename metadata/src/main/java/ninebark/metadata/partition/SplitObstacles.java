@@ -58,7 +58,7 @@ public final class SplitObstacles {
     for (var row : partitions) {
       var members = row.use().members();
       for (var id : new TreeSet<>(members.all())) {
-        if (!members.responsive().contains(id) || members.lagging().contains(id)) {
+        if (!members.keepsUp(id)) {
           return Optional.of("the replica %s does not respond or has not caught up".formatted(id));
         }
       }

@@ -693,10 +693,7 @@ public final class RaftIndex implements PartitionClient, IndexSnapshots.Source {
   boolean handOver(List<String> successors) throws IOException {
     var group = groupMembers();
     for (var id : replica.groupHealth().successors(successors)) {
-      if (!id.equals(folder.replica())
-          && group.all().contains(id)
-          && group.responsive().contains(id)
-          && !group.lagging().contains(id)) {
+      if (!id.equals(folder.replica()) && group.keepsUp(id)) {
         replica.handOver(id);
         return true;
       }
