@@ -653,8 +653,14 @@ final class World {
     var target = Optional.<DiskId>empty();
     while (target.isEmpty()) {
       Thread.sleep(Duration.ofMillis(200));
+      var current = map.refresh();
+      if (current.group(extent.group()).isEmpty()) {
+        // The code was too wide for the remaining disks, so the drain has re-encoded the objects.
+        checkReadable();
+        return;
+      }
       target =
-          map.refresh().shardMoves().stream()
+          current.shardMoves().stream()
               .filter(move -> move.group().equals(extent.group()) && move.from().equals(drained))
               .map(PlacementGroup.ShardMove::to)
               .findFirst();
