@@ -254,6 +254,14 @@ public sealed interface Command<R extends Reply> {
   record RaiseGcWatermark(long createdMillis) implements Root<Reply.Done> {}
 
   /**
+   * Records in every partition that some stripes existed at this time already, although their ids
+   * show a later one. The GC watermark then applies to this time, so that orphans from a clock that
+   * was years ahead need not be kept for years.
+   */
+  @Since(StoreTime.LEVEL)
+  record RedateStripes(List<StripeId> stripes, long createdMillis) implements Root<Reply.Done> {}
+
+  /**
    * Sets, in every partition, the placement groups in which no new stripe may be committed. A
    * command with such a stripe gets the same reply as one with a stripe below the GC watermark.
    */

@@ -603,6 +603,15 @@ public sealed interface Query<R> {
   /** Returns the GC watermark that all partitions have reached: none accepts an older stripe. */
   record ReadLowestGcWatermark() implements OfAllPartitions<Long> {}
 
+  /**
+   * Returns those of these stripes that any partition regards as created at or after a time.
+   *
+   * @see Command.RedateStripes
+   */
+  @Since(StoreTime.LEVEL)
+  record FindStripesCreatedSince(List<StripeId> stripes, long sinceMillis)
+      implements OfAllPartitions<List<StripeId>> {}
+
   /** Counts the partitions that still have rows of others after a split. */
   record CountUntrimmedPartitions() implements OfAllPartitions<Long> {}
 

@@ -96,6 +96,16 @@ public record StoreTime(
     return noted.isAfter(now.plusMillis(TOLERANCE_MILLIS));
   }
 
+  /**
+   * Returns the date by which work on something is scheduled. A date in the future says nothing
+   * about the age, and must not postpone a check or a re-encoding for years, so it counts as the
+   * oldest of all dates. Nothing may be destroyed by the result.
+   */
+  public static Instant forScheduling(Instant dated, Instant now) {
+    // Ranges of dates that begin at the epoch exclude it.
+    return isInFuture(dated, now) ? Instant.ofEpochMilli(1) : dated;
+  }
+
   /** Returns the date for new versions, locks and waiting periods. */
   public Instant date() {
     return Instant.ofEpochMilli(dateMillis);

@@ -6,7 +6,7 @@ import java.time.Instant;
  * A stripe's id: the creation time on its writer's clock, and a unique serial number.
  *
  * <p>The creation time is compared with the GC watermark. If a writer's clock is slow, its commits
- * are refused; if it is fast, its orphans are kept longer. Neither loses data.
+ * are refused; if it is fast, its orphans age only from their discovery. Neither loses data.
  *
  * <p>Creation times do not give the order of an object's stripes, because several are written at
  * once and a failed one is written again. The stripe's offset gives the order.

@@ -33,6 +33,7 @@ final class ChangeCounter {
 
   private static boolean isHousekeeping(Command<?> command) {
     return command instanceof Command.RaiseGcWatermark
+        || command instanceof Command.RedateStripes
         || command instanceof Command.RecordTime
         || command instanceof Command.RemoveGarbage
         || command instanceof Command.ForgetCompletedUploads

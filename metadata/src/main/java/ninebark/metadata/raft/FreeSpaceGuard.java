@@ -270,6 +270,7 @@ final class FreeSpaceGuard implements AutoCloseable {
           Command.ChangeClusterMap _,
           Command.ReportGaps _,
           Command.RaiseGcWatermark _,
+          Command.RedateStripes _,
           Command.CloseGroups _,
           Command.RecordTime _,
           Command.ConfirmDate _,

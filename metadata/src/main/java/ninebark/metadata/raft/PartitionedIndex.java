@@ -524,6 +524,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
   /** Returns true for commands that each partition needs. */
   private static boolean isForAll(Command<?> command) {
     return command instanceof Command.RaiseGcWatermark
+        || command instanceof Command.RedateStripes
         || command instanceof Command.CloseGroups
         || command instanceof Command.RaiseFeatureLevel
         || command instanceof Command.SetAccountQuota;
@@ -1019,6 +1020,7 @@ public final class PartitionedIndex implements Index, AutoCloseable {
           case Query.CheckQuota check -> checkQuota(check);
           case Query.FindKnownStripes find -> union(askAll(find));
           case Query.ListTransfers list -> union(askAll(list));
+          case Query.FindStripesCreatedSince find -> union(askAll(find));
           case Query.FindSharedStripes find -> union(askAll(find));
           case Query.ListPacks list -> packs(list);
           case Query.ReadLedgerStatus read ->

@@ -42,6 +42,7 @@ import ninebark.storagenode.StripeId;
  *            "L" bucket(8)                                  progress of its lifecycle pass
  *            "T" bucket(8)                                  it has versions of INTELLIGENT_TIERING
  *            "P" group(16)                                  a partition that was absorbed
+ *            "C" created-millis(8) serial(8)                the corrected creation time of a stripe
  *            "E" class                                      progress of its re-encoding
  *            "M" bucket(8) escaped-key                      a rename to another partition
  *            "trimmed"                                      no rows of other partitions are left
@@ -170,6 +171,10 @@ public final class RowKeys {
   public static UUID submitterOf(byte[] key) {
     var buffer = ByteBuffer.wrap(key, 1, 16);
     return new UUID(buffer.getLong(), buffer.getLong());
+  }
+
+  public static byte[] redatedStripe(StripeId stripe) {
+    return ByteBuffer.allocate(1 + StripeId.BYTES).put((byte) 'C').put(stripe(stripe)).array();
   }
 
   public static byte[] deletedBuckets() {

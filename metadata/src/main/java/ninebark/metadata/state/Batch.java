@@ -205,12 +205,26 @@ final class Batch {
     return TimeRow.read(draft).orElseGet(() -> StoreTime.at(clock()));
   }
 
+  /**
+   * Returns the latest time at which a row with this date can have been written. Before feature
+   * level 3, that is the date itself, because replicas of release 0.2.0 must get the same result.
+   */
+  Instant corrected(Instant dated) {
+    long correctedAt = state.clock().correctedAt();
+    return correctedAt > 0
+            && StoreTime.isInFuture(dated, now())
+            && RootState.featureLevelOf(draft) >= StoreTime.LEVEL
+        ? Instant.ofEpochMilli(correctedAt)
+        : dated;
+  }
+
   long gcWatermark() {
     return state.gcWatermark();
   }
 
   void raiseGcWatermark(long createdMillis) {
     state = state.withGcWatermark(Math.max(state.gcWatermark(), createdMillis));
+    RedatedStripes.deleteBehind(draft, state.gcWatermark());
   }
 
   /** Returns true if no new stripe of this placement group may be committed. */

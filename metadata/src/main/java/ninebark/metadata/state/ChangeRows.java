@@ -493,12 +493,12 @@ final class ChangeRows {
             positions.values().stream().mapToLong(each -> each).min().orElse(bounds.last()), most);
     if (isDeleted) {
       var tooOld = batch.time().earliest().minus(KEPT_AFTER_DELETION);
-      last = Math.max(last, lastOld(rows, bucket, bounds.removed(), most, tooOld));
+      last = Math.max(last, lastOld(batch, bucket, bounds.removed(), most, tooOld));
     }
     long removed =
         Math.max(
             bounds.removed(),
-            watched.isEmpty() ? last : lastOld(rows, bucket, bounds.removed(), last, oldest));
+            watched.isEmpty() ? last : lastOld(batch, bucket, bounds.removed(), last, oldest));
     var after =
         new Bounds(bounds.last(), removed, bounds.deleted()).deleteRows(rows, bucket, MAX_REMOVED);
     if (after.deleted() == after.last() && isDeleted) {
@@ -587,12 +587,12 @@ final class ChangeRows {
    *
    * @param after number of a change that is known to be so old
    */
-  private static long lastOld(Rows rows, BucketId bucket, long after, long limit, Instant time) {
+  private static long lastOld(Batch batch, BucketId bucket, long after, long limit, Instant time) {
     long last = after;
-    try (var walk = scan(rows, bucket, after)) {
+    try (var walk = scan(batch.rows(), bucket, after)) {
       for (; last < limit && walk.isValid(); walk.next()) {
         var newest = decode(walk).getLast();
-        if (newest.time().isAfter(time)) {
+        if (batch.corrected(newest.time()).isAfter(time)) {
           break;
         }
         last = newest.sequence();

@@ -256,7 +256,8 @@ final class KeyspaceState {
                 extent ->
                     switch (extent.location()) {
                       case Extent.OwnStripe _, Extent.InPack _ ->
-                          extent.stripe().createdMillis() < batch.gcWatermark()
+                          RedatedStripes.createdMillis(batch.rows(), extent.stripe())
+                                  < batch.gcWatermark()
                               || batch.isClosed(extent.group());
                       case Extent.Remote _ -> false;
                     });

@@ -186,6 +186,7 @@ public record QueryEvaluator(Rows rows) {
       case Query.ListQueuedPacks list -> new LedgerQueries(rows).queuedPacks(list);
       case Query.ListDueVersions list -> new LedgerQueries(rows).dueVersions(list);
       case Query.FindKnownStripes(var stripes) -> knownStripes(stripes);
+      case Query.FindStripesCreatedSince find -> RedatedStripes.createdSince(rows, find);
       case Query.FindSharedStripes(var stripes) ->
           stripes.stream().filter(stripe -> GarbageQueue.isShared(rows, stripe)).toList();
       case Query.ListReferences(var from, int limit) -> new ReferenceWalk(rows, limit).page(from);

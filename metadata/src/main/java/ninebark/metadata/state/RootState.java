@@ -91,12 +91,9 @@ final class RootState {
       case Command.ReportGaps report -> done(() -> ClusterMapRows.reportGaps(rows, report));
       case Command.RaiseGcWatermark(long createdMillis) ->
           done(() -> batch.raiseGcWatermark(createdMillis));
+      case Command.RedateStripes redate -> done(() -> RedatedStripes.redate(rows, redate));
       case Command.CloseGroups(var closed) -> done(() -> batch.closeGroups(closed));
-      case Command.RaiseFeatureLevel(long level) -> {
-        long now = Math.max(level, featureLevelOf(rows));
-        rows.put(Family.SYSTEM, RowKeys.LEVEL, NumbersRow.encode(RowKeys.LEVEL, now));
-        yield new Reply.Done();
-      }
+      case Command.RaiseFeatureLevel(long level) -> done(() -> raiseFeatureLevel(level));
       case Command.RecordTime(var first) -> done(() -> TimeRow.begin(rows, first));
       case Command.ConfirmDate(var shown) -> TimeRow.confirm(rows, shown);
       case Command.AcquireLease(var holder, long millis) -> takeLease(holder, millis);
@@ -581,6 +578,11 @@ final class RootState {
 
   static long featureLevelOf(Rows rows) {
     return rows.number(Family.SYSTEM, RowKeys.LEVEL).orElse((long) Since.FIRST);
+  }
+
+  private void raiseFeatureLevel(long level) {
+    long raised = Math.max(level, featureLevelOf(rows));
+    rows.put(Family.SYSTEM, RowKeys.LEVEL, NumbersRow.encode(RowKeys.LEVEL, raised));
   }
 
   /** Stores the progress unless the bucket was deleted. */

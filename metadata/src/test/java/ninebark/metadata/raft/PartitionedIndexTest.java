@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ninebark.metadata.AccountId;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
@@ -1713,6 +1714,34 @@ class PartitionedIndexTest {
       assertThat(run.split.submit(run.striped(bucket.id(), key, "STANDARD")))
           .isEqualTo(new Reply.PutObject.BelowGcWatermark());
     }
+  }
+
+  @Test
+  void a_redated_stripe_is_old_only_when_no_partition_would_commit_it() throws Exception {
+    var run = new Run(1);
+    var bucket = run.buckets.getFirst();
+    var _ = run.splitAt(bucket, 4);
+    var puts = Stream.of(0, 4, 8).map(key -> run.striped(bucket.id(), key, "STANDARD")).toList();
+    var stripes =
+        puts.stream()
+            .map(put -> ((Content.Striped) put.object().content()).extents().getFirst().stripe())
+            .toList();
+    var young = new Query.FindStripesCreatedSince(stripes, 4);
+    run.split.submit(new Command.RaiseGcWatermark(4));
+    run.first().submit(new Command.RedateStripes(stripes, 3));
+    assertThat(run.split.query(young)).hasSameElementsAs(stripes);
+
+    run.split.submit(new Command.RedateStripes(stripes, 3));
+    var _ = run.splitAt(bucket, 8);
+    run.split.submit(new Command.RedateStripes(stripes, 4));
+    run.split.submit(new Command.RaiseGcWatermark(5));
+    assertThat(run.split.query(young)).isEmpty();
+    for (var put : puts) {
+      assertThat(run.split.submit(put)).isEqualTo(new Reply.PutObject.BelowGcWatermark());
+    }
+
+    run.split.submit(new Command.RaiseGcWatermark(6));
+    assertThat(run.split.query(young)).as("the corrections are deleted").hasSameElementsAs(stripes);
   }
 
   @Test

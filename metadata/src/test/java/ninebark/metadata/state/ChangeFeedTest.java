@@ -447,6 +447,22 @@ class ChangeFeedTest {
   }
 
   @Test
+  void a_change_with_a_future_date_is_kept_for_a_day_after_the_correction_of_the_clock() {
+    var bucket = bucket(Versioning.OFF);
+    index.submit(new Command.WatchChanges(bucket));
+    long correct = now.getAndAdd(Duration.ofDays(1_000).toMillis());
+    index.submit(put(bucket, "misdated", 1));
+    now.set(correct);
+    index.submit(put(bucket, "later", 1));
+    pass(bucket, Duration.ofHours(20));
+    index.submit(new Command.WatchChanges(bucket));
+    assertThat(changes(bucket, 0)).hasSize(2);
+
+    pass(bucket, Duration.ofHours(5));
+    assertThat(changes(bucket, 0)).isEmpty();
+  }
+
+  @Test
   void changes_of_one_entry_share_rows_and_are_read_and_removed_from_any_position() {
     var rows = new MemoryRows();
     var small = new MemoryIndex(() -> Instant.ofEpochMilli(now.addAndGet(1000)), rows);

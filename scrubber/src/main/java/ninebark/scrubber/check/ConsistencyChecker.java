@@ -199,7 +199,7 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
     this.journal = journal;
     var lookup = new ShardLookup(map, disks);
     referencedStripes = new ReferencedStripeCheck(lookup, index, repairs, clock);
-    storedShards = new StoredShardCheck(lookup, index);
+    storedShards = new StoredShardCheck(lookup, index, clock);
     ranges = new RangeCheck(lookup, index, referencedStripes, storedShards, pageCount);
     shared = new SharedProgress(index, clock);
     suspects = new Suspects(pageCount);
@@ -316,14 +316,19 @@ public final class ConsistencyChecker implements Worker.Owner, AutoCloseable {
       var newer =
           shared
               .result()
-              .filter(
-                  theirs ->
-                      finished.stream().allMatch(own -> own.began().isBefore(theirs.began())));
+              .filter(theirs -> finished.stream().allMatch(own -> isSuperseded(own, theirs)));
       if (newer.isPresent()) {
         finished = newer;
         lost = List.of();
       }
     }
+  }
+
+  /** A result from a clock that was ahead must not hide the losses of the following years. */
+  private boolean isSuperseded(CheckProgress own, CheckProgress theirs) {
+    return own.began().isBefore(theirs.began())
+        || (StoreTime.isInFuture(own.began(), clock.instant())
+            && own.tally().get(Count.LOST_STRIPES) != theirs.tally().get(Count.LOST_STRIPES));
   }
 
   /**

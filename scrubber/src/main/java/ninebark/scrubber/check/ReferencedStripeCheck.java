@@ -16,6 +16,7 @@ import ninebark.metadata.ExtentReference;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.pack.VersionExtents;
 import ninebark.metadata.snapshot.LostSnapshotFiles;
 import ninebark.scrubber.journal.CheckTally;
@@ -91,7 +92,7 @@ record ReferencedStripeCheck(
         }
         tally.add(Count.REFERENCED_STRIPES, 1).add(Count.REFERENCED_BYTES, extent.length());
         tally.add(Count.EXPECTED_BYTES, StoredSize.of(group.scheme(), extent).bytes());
-        if (extent.stripe().createdMillis() < createdBeforeMillis) {
+        if (!isRecent(extent, createdBeforeMillis)) {
           stripes.computeIfAbsent(stripe.stripe(), _ -> new ArrayList<>()).add(stripe);
         }
       }
@@ -128,7 +129,7 @@ record ReferencedStripeCheck(
     if (group.isPresent()) {
       tally.add(Count.REFERENCED_STRIPES, 1).add(Count.REFERENCED_BYTES, stripe.objectBytes());
       tally.add(Count.EXPECTED_BYTES, StoredSize.of(group.get().scheme(), extent).bytes());
-      if (extent.stripe().createdMillis() >= createdBeforeMillis
+      if (isRecent(extent, createdBeforeMillis)
           || check(extent, shards(extent, group.get(), lists.apply(group.get())), tally)) {
         return;
       }
@@ -136,6 +137,11 @@ record ReferencedStripeCheck(
     for (var found : index.query(new Query.FindReferences(List.of(stripe.position())))) {
       suspects.add(new Suspect(found.row(), found.extent()));
     }
+  }
+
+  private boolean isRecent(Extent extent, long sinceMillis) {
+    return StoreTime.forScheduling(extent.stripe().created(), clock.instant()).toEpochMilli()
+        >= sinceMillis;
   }
 
   private static StripeKey keyOf(Extent extent) {

@@ -2,14 +2,19 @@ package ninebark.scrubber.check;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreTime;
 import ninebark.scrubber.journal.CheckTally;
 import ninebark.scrubber.journal.CheckTally.Count;
 import ninebark.storagenode.GroupId;
@@ -17,6 +22,7 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.ShardDisk;
 import ninebark.storagenode.ShardKey;
 import ninebark.storagenode.StoredShard;
+import ninebark.storagenode.StripeId;
 import ninebark.storagenode.task.DiskTask;
 import ninebark.storagenode.task.TaskRunner;
 import org.slf4j.Logger;
@@ -29,9 +35,12 @@ import org.slf4j.LoggerFactory;
  * The watermark is read before the references, so no commit can come between the two. Misplaced
  * shards are copied to their assigned disk, unless it has them, and then erased here.
  *
+ * <p>The watermark would not reach a stripe that is dated years ahead. So the index records when
+ * such a stripe is found unreferenced, and the stripe ages from then on.
+ *
  * <p>Threads: safe for any number, each with a tally of its own.
  */
-record StoredShardCheck(ShardLookup lookup, Index index) {
+record StoredShardCheck(ShardLookup lookup, Index index, InstantSource clock) {
   private static final Logger LOG = LoggerFactory.getLogger(StoredShardCheck.class);
 
   void check(ShardDisk disk, List<StoredShard> shards, CheckTally tally)
@@ -41,7 +50,18 @@ record StoredShardCheck(ShardLookup lookup, Index index) {
     }
     long gcWatermark = new RestoreHold(index).orphanWatermark();
     var stripes = shards.stream().map(shard -> shard.key().stripe()).distinct().toList();
+    // A watermark that is itself in the future gives its date to all new stripes.
+    var now = Instant.ofEpochMilli(Math.max(clock.millis(), gcWatermark + 1));
+    var future = datedInFuture(stripes, now);
+    var behindWatermark = behindWatermark(stripes, future, gcWatermark);
     var referenced = new HashSet<>(index.query(new Query.FindKnownStripes(stripes)));
+    var undecided =
+        future.stream()
+            .filter(id -> !referenced.contains(id) && !behindWatermark.contains(id))
+            .toList();
+    if (!undecided.isEmpty()) {
+      index.submit(new Command.RedateStripes(undecided, now.toEpochMilli()));
+    }
     var orphans = new ArrayList<ShardKey>();
     var misplaced = new ArrayList<ShardKey>();
     long epoch = lookup.epoch();
@@ -56,7 +76,7 @@ record StoredShardCheck(ShardLookup lookup, Index index) {
             .isEmpty()) {
           misplaced.add(key);
         }
-      } else if (key.stripe().createdMillis() < gcWatermark) {
+      } else if (behindWatermark.contains(key.stripe())) {
         orphans.add(key);
         tally.add(Count.ORPHAN_BYTES, shard.shardBytes());
       } else {
@@ -72,6 +92,25 @@ record StoredShardCheck(ShardLookup lookup, Index index) {
       tally.add(Count.MISPLACED_SHARDS, misplaced.size());
       moveBack(disk, misplaced, groups, epoch, tally);
     }
+  }
+
+  /** Returns none until the upgrade from release 0.2.0 is finished, which cannot correct them. */
+  private List<StripeId> datedInFuture(List<StripeId> stripes, Instant now) throws IOException {
+    var future = stripes.stream().filter(id -> StoreTime.isInFuture(id.created(), now)).toList();
+    return future.isEmpty() || index.query(new Query.ReadFeatureLevel()) < StoreTime.LEVEL
+        ? List.of()
+        : future;
+  }
+
+  /** Returns the stripes that no partition would commit any more. */
+  private Set<StripeId> behindWatermark(
+      List<StripeId> stripes, List<StripeId> future, long gcWatermark) throws IOException {
+    var behind = new HashSet<>(future);
+    if (!future.isEmpty()) {
+      index.query(new Query.FindStripesCreatedSince(future, gcWatermark)).forEach(behind::remove);
+    }
+    stripes.stream().filter(id -> id.createdMillis() < gcWatermark).forEach(behind::add);
+    return behind;
   }
 
   private static Optional<PlacementGroup> group(

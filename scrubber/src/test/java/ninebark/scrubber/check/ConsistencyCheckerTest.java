@@ -156,6 +156,53 @@ class ConsistencyCheckerTest {
     assertThat(store.losses).isEmpty();
   }
 
+  private Stripe writtenByClockThatWasAhead() {
+    store.setClockError(Duration.ofDays(1_000));
+    var stripe = store.write();
+    store.setClockError(Duration.ZERO);
+    return stripe;
+  }
+
+  private void checkAfter(Duration time) throws Exception {
+    store.later(time);
+    store.raiseGcWatermark(Duration.ofHours(24));
+    store.checker.finishPass();
+  }
+
+  @Test
+  void the_loss_of_a_stripe_with_a_future_date_is_found() throws Exception {
+    assertThat(store.put("key", List.of(writtenByClockThatWasAhead()))).isTrue();
+    store.cluster.disks.values().forEach(MemoryDisk::wipe);
+    assertThat(store.checker.finishPass().tally().get(Count.LOST_STRIPES)).isEqualTo(1);
+  }
+
+  @Test
+  void an_unreferenced_stripe_with_a_future_date_ages_from_its_first_check() throws Exception {
+    var slow = writtenByClockThatWasAhead();
+    var orphan = writtenByClockThatWasAhead();
+    checkAfter(Duration.ofDays(2));
+    checkAfter(Duration.ofHours(23));
+    assertThat(store.cluster.isComplete(orphan)).isTrue();
+    assertThat(store.put("slow", List.of(slow))).isTrue();
+
+    checkAfter(Duration.ofHours(2));
+    assertThat(store.cluster.isComplete(slow)).isTrue();
+    assertThat(store.cluster.intactShards(orphan)).isEmpty();
+    store.setClockError(Duration.ofDays(1_000));
+    assertThat(store.put("late", List.of(orphan))).isFalse();
+    store.raiseGcWatermark(Duration.ofDays(-1_000));
+    assertThat(store.put("late", List.of(orphan))).isFalse();
+  }
+
+  @Test
+  void a_stripe_with_a_future_date_is_kept_while_writes_are_lost() throws Exception {
+    var stripe = writtenByClockThatWasAhead();
+    checkAfter(Duration.ZERO);
+    new RestoreHold(store.index).placeForLostWrites("replica");
+    checkAfter(Duration.ofDays(2));
+    assertThat(store.cluster.isComplete(stripe)).isTrue();
+  }
+
   @Test
   void garbage_within_its_grace_time_is_not_orphaned() throws Exception {
     var stripe = stored("key");
@@ -370,6 +417,27 @@ class ConsistencyCheckerTest {
     store.checker.runOnce();
     assertThat(store.checker.status().finished().orElseThrow().pass()).isEqualTo(2);
     assertThat(store.checker.status().lostCount()).isZero();
+  }
+
+  @Test
+  void a_former_leader_whose_last_pass_has_a_future_date_reports_a_later_loss() throws Exception {
+    stored("key");
+    store.setClockError(Duration.ofDays(1_000));
+    store.open();
+    var former = store.checker;
+    former.finishPass();
+    former.runOnce();
+    store.setClockError(Duration.ZERO);
+    store.cluster.disks.values().forEach(MemoryDisk::wipe);
+    store.later(Duration.ofMillis(1));
+    store.openElsewhere();
+    passesAfterSomeTurns();
+
+    store.leads = false;
+    // The first round notices that another process leads.
+    former.runOnce();
+    former.runOnce();
+    assertThat(former.status().lostCount()).isOne();
   }
 
   private int passesAfterSomeTurns() throws IOException, InterruptedException {

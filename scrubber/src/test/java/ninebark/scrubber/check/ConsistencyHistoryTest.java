@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random histories of writes, deletions, lost and misplaced shards, outages, and restarts of the
- * consistency check. Afterwards the disks hold all shards of referenced stripes and no others.
+ * Random histories of writes, deletions, lost and misplaced shards, outages, clocks that are years
+ * ahead, and restarts of the consistency check. Afterwards the disks hold all shards of referenced
+ * stripes and no others.
  */
 @Tag("gate")
 class ConsistencyHistoryTest {
@@ -40,7 +41,7 @@ class ConsistencyHistoryTest {
     }
 
     void step() throws IOException, InterruptedException {
-      switch (store.random.nextInt(20)) {
+      switch (store.random.nextInt(21)) {
         case 0, 1, 2 -> store.put(key(), List.of(store.write(), store.write()));
         case 3 -> inFlight.add(new InFlight(store.write(), key()));
         case 4 -> commitOne();
@@ -56,6 +57,7 @@ class ConsistencyHistoryTest {
         case 14 -> store.raiseGcWatermark(Duration.ofMillis(store.random.nextInt(60)));
         case 15 -> store.repair();
         case 16 -> store.open();
+        case 17 -> store.setClockError(Duration.ofDays(365L * store.random.nextInt(3)));
         default -> checkSomePages();
       }
     }
@@ -156,9 +158,11 @@ class ConsistencyHistoryTest {
 
     void quiesce() throws IOException, InterruptedException {
       store.cluster.disks.values().forEach(disk -> disk.state = DiskState.UP);
-      store.eraseUnreferenced();
-      // The first may continue a pass, the second is complete, and the third follows the repairs.
-      for (int i = 0; i < 3; i++) {
+      store.setClockError(Duration.ZERO);
+      // The first may continue a pass, the second is complete, and the third erases the orphans
+      // whose dates the second has corrected. The fourth counts what remains.
+      for (int i = 0; i < 4; i++) {
+        store.eraseUnreferenced();
         store.checker.finishPass();
         store.repair();
       }

@@ -57,6 +57,7 @@ final class SimulatedStore {
   final int pageCount;
   Instant now = Instant.parse("2026-11-21T00:00:00Z");
   Duration settle = Duration.ZERO;
+  private Duration clockError = Duration.ZERO;
   boolean leads = true;
   ConsistencyChecker checker;
   private Optional<CheckProgress> noted = Optional.empty();
@@ -130,6 +131,12 @@ final class SimulatedStore {
 
   void later(Duration time) {
     now = now.plus(time);
+  }
+
+  /** Sets the dates ahead of the true time, which the GC watermark goes on following. */
+  void setClockError(Duration ahead) {
+    now = now.minus(clockError).plus(ahead);
+    clockError = ahead;
   }
 
   /** Writes a stripe that no object references yet. */
@@ -210,7 +217,7 @@ final class SimulatedStore {
   }
 
   void raiseGcWatermark(Duration age) {
-    index.submit(new Command.RaiseGcWatermark(now.minus(age).toEpochMilli()));
+    index.submit(new Command.RaiseGcWatermark(now.minus(clockError).minus(age).toEpochMilli()));
   }
 
   /** Erases garbage; offline disks keep what they hold. */
