@@ -166,7 +166,13 @@ public final class Ledger {
    *
    * @param queuedMillis the time of that change on the index's clock
    */
-  public record QueuedVersion(long queuedMillis, BucketId bucket, Query.VersionName name) {}
+  public record QueuedVersion(long queuedMillis, BucketId bucket, Query.VersionName name) {
+    /** Returns a position in front of all entries of this time, because no bucket has the id 0. */
+    public static QueuedVersion before(long millis) {
+      return new QueuedVersion(
+          millis, new BucketId(0), new Query.VersionName(new ObjectKey("-"), VersionId.NULL));
+    }
+  }
 
   /**
    * An entry of the re-encoding queue with the present state of its version.

@@ -366,6 +366,7 @@ final class StoreWorkers {
         new SnapshotHold(
             core.index(),
             snapshots,
+            clock,
             config.snapshots().interval(),
             config.garbageCollection().grace(),
             this::diskStates),

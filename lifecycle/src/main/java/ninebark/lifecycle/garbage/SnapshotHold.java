@@ -2,10 +2,13 @@ package ninebark.lifecycle.garbage;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Supplier;
 import ninebark.metadata.Index;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.DiskStatus;
 
@@ -23,6 +26,7 @@ import ninebark.storagenode.DiskStatus;
 public record SnapshotHold(
     Index index,
     Optional<IndexSnapshots> local,
+    InstantSource clock,
     Duration interval,
     Duration grace,
     Supplier<Collection<DiskStatus>> disks)
@@ -36,8 +40,9 @@ public record SnapshotHold(
     if (grace.compareTo(interval) < 0 || disks.get().stream().anyMatch(DiskStatus::needsSpace)) {
       return Long.MAX_VALUE;
     }
+    var now = clock.instant();
     long stored =
-        IndexSnapshots.storedUntil(index)
+        IndexSnapshots.storedUntil(index, now)
             .map(time -> time.minus(interval.dividedBy(CLOCK_MARGIN_DIVISOR)).toEpochMilli())
             .orElse(Long.MAX_VALUE);
     // The coverage describes only the root partition.
@@ -45,6 +50,11 @@ public record SnapshotHold(
         index.partitions().size() > 1
             ? Optional.<IndexSnapshots.Coverage>empty()
             : local.flatMap(IndexSnapshots::coverage);
-    return Math.max(stored, covered.map(IndexSnapshots.Coverage::clockMillis).orElse(0L));
+    long coveredMillis =
+        covered
+            .map(IndexSnapshots.Coverage::clockMillis)
+            .filter(millis -> !StoreTime.isInFuture(Instant.ofEpochMilli(millis), now))
+            .orElse(0L);
+    return Math.max(stored, coveredMillis);
   }
 }

@@ -2,6 +2,7 @@ package ninebark.lifecycle.pack;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import ninebark.metadata.LifecycleCandidate.Kind;
 import ninebark.metadata.Query.VersionName;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reply;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.pack.Packer;
 import ninebark.metadata.pack.VersionExtents;
 import ninebark.storagenode.ClusterMap;
@@ -51,6 +53,7 @@ final class ReencodingBatch {
   private final TransitionWorker transitions;
   private final Bucket bucket;
   private final Reencoding run;
+  private final InstantSource clock;
   private final Packs.Throttle throttle;
   private final Map<StripeKind, Destination> destinations = new LinkedHashMap<>();
 
@@ -118,6 +121,7 @@ final class ReencodingBatch {
       TransitionWorker transitions,
       Bucket bucket,
       Reencoding run,
+      InstantSource clock,
       Packs.Throttle throttle) {
     this.throttle = throttle;
     this.index = index;
@@ -127,6 +131,7 @@ final class ReencodingBatch {
     this.transitions = transitions;
     this.bucket = bucket;
     this.run = run;
+    this.clock = clock;
   }
 
   /** A remote extent counts as unpacked, because packing is how it returns to the disks. */
@@ -152,11 +157,12 @@ final class ReencodingBatch {
   void add(List<LifecycleCandidate> page) throws IOException {
     var versions = new LinkedHashMap<VersionName, Version>();
     for (var candidate : page) {
+      var created = StoreTime.forScheduling(candidate.created(), clock.instant());
       if (candidate.kind() instanceof Kind.Stored stored
-          && !candidate.created().isAfter(run.createdBefore())
+          && !created.isAfter(run.createdBefore())
           && (run.storageClass().equals(Reencoding.ALL)
               || run.storageClass().equals(stored.encodingClass()))) {
-        boolean isCovered = run.covers(candidate.created());
+        boolean isCovered = run.covers(created);
         examinedCount += isCovered ? 1 : 0;
         var kind = kinds.get(stored.encodingClass());
         if (kind == null || map.groups(kind).isEmpty()) {

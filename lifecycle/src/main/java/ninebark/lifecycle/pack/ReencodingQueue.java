@@ -2,6 +2,7 @@ package ninebark.lifecycle.pack;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -21,6 +22,7 @@ import ninebark.metadata.LifecycleCandidate;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reencoding.Counts;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.snapshot.SnapshotNames;
 import ninebark.storagenode.background.ParallelWork;
 
@@ -52,6 +54,7 @@ final class ReencodingQueue {
 
   private final Index index;
   private final Batches batches;
+  private final InstantSource clock;
   private final int pageCount;
 
   /** The last entry that the current run has tried, by partition. */
@@ -59,9 +62,10 @@ final class ReencodingQueue {
 
   private Instant runStarted = Instant.MIN;
 
-  ReencodingQueue(Index index, Batches batches, int pageCount) {
+  ReencodingQueue(Index index, Batches batches, InstantSource clock, int pageCount) {
     this.index = index;
     this.batches = batches;
+    this.clock = clock;
     this.pageCount = pageCount;
   }
 
@@ -92,7 +96,7 @@ final class ReencodingQueue {
     try (var work = new ParallelWork(Math.min(writerCount, ReencodingWorker.MAX_BATCHES_AT_ONCE))) {
       for (var partition : index.partitions()) {
         long number = partition.query(new Query.ReadPartitionBounds()).number();
-        var due = read(partition, Optional.ofNullable(cursors.get(number)), run.createdBefore());
+        var due = next(partition, Optional.ofNullable(cursors.get(number)), run);
         var byBucket =
             due.stream()
                 .collect(
@@ -110,14 +114,26 @@ final class ReencodingQueue {
     return counts.stream().reduce(Counts::plus);
   }
 
+  /** Returns the entries that are due, and after them those from a clock that was ahead. */
+  private List<Ledger.DueVersion> next(
+      Index partition, Optional<Ledger.QueuedVersion> cursor, Reencoding run) throws IOException {
+    var due = read(partition, cursor, run.createdBefore().toEpochMilli() + 1);
+    if (!due.isEmpty()) {
+      return due;
+    }
+    var future = Ledger.QueuedVersion.before(clock.millis() + StoreTime.TOLERANCE_MILLIS);
+    var after = cursor.filter(last -> last.queuedMillis() >= future.queuedMillis()).orElse(future);
+    return read(partition, Optional.of(after), Long.MAX_VALUE);
+  }
+
   private List<Ledger.DueVersion> read(
-      Index partition, Optional<Ledger.QueuedVersion> cursor, Instant upTo) throws IOException {
+      Index partition, Optional<Ledger.QueuedVersion> cursor, long beforeMillis)
+      throws IOException {
     var due = new ArrayList<Ledger.DueVersion>();
     long bytes = 0;
     while (true) {
       var after = due.isEmpty() ? cursor : Optional.of(due.getLast().entry());
-      var page =
-          partition.query(new Query.ListDueVersions(after, upTo.toEpochMilli() + 1, pageCount));
+      var page = partition.query(new Query.ListDueVersions(after, beforeMillis, pageCount));
       for (var each : page) {
         due.add(each);
         bytes += each.version().map(ReencodingQueue::length).orElse(0L);

@@ -123,7 +123,7 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
     loop.reportBacklog(this::backlog);
     transitions.follow(this::backlog);
     throttle = transitions.throttleFor(this::backlog);
-    queue = new ReencodingQueue(index, this::batch, config.pageCount());
+    queue = new ReencodingQueue(index, this::batch, clock, config.pageCount());
   }
 
   /**
@@ -369,7 +369,8 @@ public final class ReencodingWorker implements Worker.Owner, AutoCloseable {
 
   private ReencodingBatch batch(Bucket bucket, Reencoding run) throws IOException {
     transitions.remoteClasses().refresh();
-    return new ReencodingBatch(index, stripes, map.get(), transitions, bucket, run, throttle);
+    return new ReencodingBatch(
+        index, stripes, map.get(), transitions, bucket, run, clock, throttle);
   }
 
   @Override

@@ -11,6 +11,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Report;
 import ninebark.metadata.Reports;
 import ninebark.metadata.RestoreHold;
+import ninebark.metadata.StoreTime;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -70,7 +71,8 @@ public record TierStatus(
       problems.add(
           "needs the newest root key, which is not saved; nothing is pruned until you run 'ninebark keys root backup FILE'");
     }
-    var complete = progress.completeUntil().filter(tier.changed()::isBefore).orElse(tier.changed());
+    var changed = StoreTime.forScheduling(tier.changed(), now);
+    var complete = progress.completeUntil().filter(changed::isBefore).orElse(tier.changed());
     if (tier.isWritable() && complete.plus(LATE).isBefore(now)) {
       problems.add("is " + Amounts.span(complete, now) + " behind; the data waits on the disks");
     }

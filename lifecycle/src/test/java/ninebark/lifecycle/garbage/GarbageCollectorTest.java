@@ -147,7 +147,12 @@ class GarbageCollectorTest {
     var disks = new ArrayList<DiskStatus>();
     hold =
         new SnapshotHold(
-            index, Optional.empty(), Duration.ofMinutes(10), Duration.ofMinutes(15), () -> disks);
+            index,
+            Optional.empty(),
+            clock,
+            Duration.ofMinutes(10),
+            Duration.ofMinutes(15),
+            () -> disks);
     index.submit(HostileCommands.put(snapshots, "manifests/%015d".formatted(now.toEpochMilli())));
     store("key", 1);
     store("key", 2);

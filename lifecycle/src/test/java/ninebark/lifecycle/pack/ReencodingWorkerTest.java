@@ -29,6 +29,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reencoding;
 import ninebark.metadata.Reencoding.Stage;
+import ninebark.metadata.fixture.ExpectedLedger;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.metadata.snapshot.SnapshotNames;
@@ -210,6 +211,30 @@ class ReencodingWorkerTest {
     }
     assertThat(status().counts()).isEqualTo(new Reencoding.Counts(2, 0, 0, 1));
     assertThat(schemeOf("one", 1, "STANDARD")).isEqualTo(OLD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_version_with_a_future_date_is_reencoded_once(boolean hasLedger) throws Exception {
+    index.submit(new Command.CreateBucket(new BucketName("one"), new AccountId("a"), "us-east-1"));
+    if (hasLedger) {
+      ExpectedLedger.build(index);
+    }
+    now = now.plus(Duration.ofDays(2));
+    runUntilDone();
+    var correct = now;
+    now = now.plus(Duration.ofDays(1_000));
+    put("one", 1, "STANDARD", OLD);
+    now = correct.plus(Duration.ofDays(1));
+    put("one", 2, "STANDARD", OLD);
+
+    runUntilDone();
+    assertThat(schemeOf("one", 1, "STANDARD")).isEqualTo(NEW);
+    assertThat(schemeOf("one", 2, "STANDARD")).as("younger than a day").isEqualTo(OLD);
+
+    now = now.plus(Duration.ofDays(1));
+    runUntilDone();
+    assertThat(status(hasLedger ? Reencoding.QUEUED : Reencoding.ALL).counts().rewritten()).isOne();
   }
 
   @Test

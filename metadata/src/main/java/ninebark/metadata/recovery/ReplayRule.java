@@ -81,7 +81,8 @@ record ReplayRule(ClusterClock clock, long gcWatermark, Instant now, long newest
       return Optional.empty();
     }
     boolean isOlderThanSnapshot = content.uploadedMillis() < takenAt.toEpochMilli() && !isLate;
-    if (content.isCopy() && isOlderThanSnapshot) {
+    if (content.isCopy()
+        && (isOlderThanSnapshot || (wasCorrected() && isLaterThanItsCopy(content)))) {
       return Optional.of(
           "a copy of data that was replaced or deleted before the snapshot of the index");
     }
@@ -109,11 +110,17 @@ record ReplayRule(ClusterClock clock, long gcWatermark, Instant now, long newest
     if (content.uploadedMillis() == gcWatermark + 1) {
       return false;
     }
-    boolean isLaterThanItsCopy =
-        content.isPacked()
-            && content.uploadedMillis() > content.storedMillis() + CLOCK_MARGIN.toMillis();
-    return clock.correctedAt() > 0
-        && !isInFuture(clock.millis())
-        && (isLaterThanItsCopy || isInFuture(content.createdMillis()));
+    return wasCorrected()
+        && ((content.isPacked() && isLaterThanItsCopy(content))
+            || isInFuture(content.createdMillis()));
+  }
+
+  /** Returns true if the snapshot was taken after a clock that was ahead had been corrected. */
+  private boolean wasCorrected() {
+    return clock.correctedAt() > 0 && !isInFuture(clock.millis());
+  }
+
+  private static boolean isLaterThanItsCopy(CompleteContent content) {
+    return content.uploadedMillis() > content.storedMillis() + CLOCK_MARGIN.toMillis();
   }
 }

@@ -25,12 +25,14 @@ import java.util.function.Supplier;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
+import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.ObjectKey;
 import ninebark.metadata.Partition;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
+import ninebark.metadata.StoreTime;
 import ninebark.metadata.snapshot.Snapshot.StoredFile;
 import ninebark.storagenode.DiskFullException;
 import ninebark.storagenode.Extent;
@@ -73,6 +75,9 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
 
   /** No two processes of a cluster should have clocks that differ by more than this. */
   private static final Duration CLOCK_DIFFERENCE = Duration.ofMinutes(10);
+
+  /** The header of a manifest with its true time, which its key may not show. */
+  private static final String TAKEN_AT = "x-amz-meta-taken-at";
 
   /** The replica whose rows are stored. */
   public interface Source extends IndexInspector {
@@ -231,7 +236,7 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
    * Returns a time before which the newest snapshots of all partitions contain every change, by the
    * clocks of their leaders; empty if there are no snapshots.
    */
-  public static Optional<Instant> storedUntil(Index index) throws IOException {
+  public static Optional<Instant> storedUntil(Index index, Instant now) throws IOException {
     var bucket = index.query(new Query.FindBucket(SnapshotNames.BUCKET));
     var times = new ArrayList<Instant>();
     for (var partition : bucket.isEmpty() ? List.<Index>of() : index.partitions()) {
@@ -239,10 +244,29 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       long number = partition.query(new Query.ReadPartitionBounds()).number();
       var manifests = SnapshotBucket.keys(index, bucket.get(), SnapshotNames.manifests(number));
       if (!manifests.isEmpty()) {
-        times.add(Instant.ofEpochMilli(SnapshotNames.takenMillis(manifests.getLast())));
+        times.add(takenAt(index, bucket.get(), manifests.getLast(), now));
       }
     }
     return times.stream().min(Comparator.naturalOrder());
+  }
+
+  /**
+   * Returns the time of a snapshot, or the epoch if that is unknown. Once a clock was ahead, the
+   * keys of all later manifests are in the future too; see {@link #nextManifest}.
+   */
+  private static Instant takenAt(Index index, Bucket bucket, String manifest, Instant now)
+      throws IOException {
+    var named = Instant.ofEpochMilli(SnapshotNames.takenMillis(manifest));
+    if (!StoreTime.isInFuture(named, now)) {
+      return named;
+    }
+    return index.query(new Query.HeadObject(bucket.id(), new ObjectKey(manifest))).hit().stream()
+        .flatMap(object -> object.headers().stream())
+        .filter(header -> header.name().equals(TAKEN_AT))
+        .map(header -> Instant.parse(header.value()))
+        .filter(time -> !StoreTime.isInFuture(time, now))
+        .findFirst()
+        .orElse(Instant.EPOCH);
   }
 
   private double newestSeconds() {
@@ -381,7 +405,8 @@ public final class IndexSnapshots implements Worker.Owner, AutoCloseable {
       var files = copy.storeFiles();
       var snapshot = new Snapshot(cluster, takenAt, files, Map.of());
       var manifest = nextManifest(bucket, partition, takenAt);
-      var _ = storage.store(bucket, manifest, SnapshotFormat.encode(snapshot));
+      var date = new Header(TAKEN_AT, takenAt.toString());
+      var _ = storage.store(bucket, manifest, SnapshotFormat.encode(snapshot), date);
       taken.increment();
       unfinishedFiles.remove(partition);
       if (!deletesFirst) {

@@ -10,6 +10,7 @@ import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
 import ninebark.metadata.ETag;
+import ninebark.metadata.Header;
 import ninebark.metadata.Index;
 import ninebark.metadata.Listing;
 import ninebark.metadata.NewObject;
@@ -98,6 +99,12 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
   /** Stores the bytes first and commits the key last, as for any object. */
   List<Extent> store(Bucket bucket, ObjectKey key, long length, long crc64, ByteSource bytes)
       throws IOException {
+    return store(bucket, key, List.of(), length, crc64, bytes);
+  }
+
+  private List<Extent> store(
+      Bucket bucket, ObjectKey key, List<Header> headers, long length, long crc64, ByteSource bytes)
+      throws IOException {
     if (length == 0) {
       return List.of();
     }
@@ -117,12 +124,18 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
         storage.stripes().erase(extents);
         throw new IOException("the bytes of " + key + " changed while they were stored");
       }
-      commit(bucket, key, length, crc64, extents);
+      commit(bucket, key, headers, length, crc64, extents);
       return extents;
     }
   }
 
-  private void commit(Bucket bucket, ObjectKey key, long length, long crc64, List<Extent> extents)
+  private void commit(
+      Bucket bucket,
+      ObjectKey key,
+      List<Header> headers,
+      long length,
+      long crc64,
+      List<Extent> extents)
       throws IOException {
     var object =
         new NewObject(
@@ -130,7 +143,7 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
             length,
             storage.storageClass(),
             SnapshotNames.ACCOUNT,
-            List.of(),
+            headers,
             List.of(),
             new Content.Striped(extents));
     var reply = index.submit(new Command.PutObject(bucket.id(), key, object, Precondition.NONE));
@@ -141,11 +154,13 @@ record SnapshotBucket(Index index, IndexSnapshots.Storage storage) {
   }
 
   /** Stores an object that is in memory. */
-  List<Extent> store(Bucket bucket, ObjectKey key, byte[] content) throws IOException {
+  List<Extent> store(Bucket bucket, ObjectKey key, byte[] content, Header... headers)
+      throws IOException {
     var bytes = ByteBuffer.wrap(content);
     return store(
         bucket,
         key,
+        List.of(headers),
         content.length,
         Crc.CRC64NVME.of(content),
         buffer -> {

@@ -601,6 +601,26 @@ class RecoverPartitionsTest {
     }
   }
 
+  @Test
+  void an_uncommitted_copy_of_an_upload_with_a_future_date_does_not_replace_what_is_newer()
+      throws Exception {
+    var correct = now;
+    now = Instant.parse("2200-01-01T00:00:00Z");
+    var old = putLarge("a", "old").extents().getFirst();
+    now = correct.plus(Duration.ofHours(1));
+    try (var copy = stripes.write(new StripeOwner(bucket.id().value(), "a", ++serial, 0), SCHEME)) {
+      copy.setRecoveryRecord(RecoveryRecordFormat.encode(bucket, small("a", "old")));
+      copy.copy(old);
+      var _ = copy.finish();
+    }
+    index.submit(small("a", "new"));
+    snapshot(third, second, first);
+
+    try (var recovered = recover()) {
+      assertThat(objects(recovered)).containsExactly("a new");
+    }
+  }
+
   /** Sees the requests to the disks; it may block or fail. */
   private interface RequestListener {
     void before(String method) throws Exception;

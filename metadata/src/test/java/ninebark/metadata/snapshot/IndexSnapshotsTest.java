@@ -498,4 +498,22 @@ class IndexSnapshotsTest {
     var found = index.query(new Query.ReadObject(bucket.bucket().id(), key)).hit().orElseThrow();
     return ((Content.Striped) found.content()).extents();
   }
+
+  @Test
+  void a_clock_that_was_ahead_does_not_make_snapshots_seem_to_contain_later_changes()
+      throws IOException {
+    var replica = new LinkedTables();
+    replica.add(1, 1);
+    var snapshots = snapshotsOf(replica);
+    var _ = snapshots.take();
+    var correct = Instant.ofEpochMilli(millis.get());
+    millis.addAndGet(Duration.ofDays(1_000).toMillis());
+    var _ = snapshots.take();
+    assertThat(IndexSnapshots.storedUntil(index, correct)).contains(Instant.EPOCH);
+
+    millis.set(correct.toEpochMilli());
+    var takenAt = snapshots.take().takenAt();
+    assertThat(IndexSnapshots.storedUntil(index, correct.plus(Duration.ofDays(1))))
+        .contains(takenAt);
+  }
 }
