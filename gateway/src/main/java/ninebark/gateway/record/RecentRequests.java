@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.List;
+import ninebark.metadata.StoreTime;
 
 /** Numbers and times of the requests in each minute of the last hour. Threads: safe. */
 public final class RecentRequests {
@@ -79,6 +80,9 @@ public final class RecentRequests {
 
   private Counts current() {
     var now = clock.instant();
+    while (!periods.isEmpty() && StoreTime.isInFuture(periods.getLast().start, now)) {
+      periods.removeLast();
+    }
     if (periods.isEmpty() || !now.isBefore(periods.getLast().start.plus(PERIOD))) {
       long seconds = now.getEpochSecond();
       periods.addLast(new Counts(Instant.ofEpochSecond(seconds - seconds % PERIOD.toSeconds())));

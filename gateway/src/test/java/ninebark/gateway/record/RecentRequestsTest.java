@@ -10,6 +10,16 @@ import org.junit.jupiter.api.Test;
 
 class RecentRequestsTest {
   @Test
+  void requests_are_counted_in_their_own_minute_after_the_clock_is_set_back() {
+    var now = new AtomicReference<>(Instant.parse("2030-01-01T00:00:00Z"));
+    var requests = new RecentRequests(now::get);
+    requests.add(200, 1, 1, 1);
+    now.set(Instant.parse("2026-01-01T00:00:00Z"));
+    requests.add(200, 1, 1, 1);
+    assertThat(requests.periods().getLast().start()).isEqualTo(now.get());
+  }
+
+  @Test
   void each_minute_has_its_numbers_for_an_hour() {
     var now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:20Z"));
     var requests = new RecentRequests(now::get);

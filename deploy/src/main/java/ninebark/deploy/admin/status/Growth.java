@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Optional;
+import ninebark.metadata.StoreTime;
 
 /** The growth of the stored data in the last days. Threads: safe. */
 final class Growth {
@@ -27,6 +28,7 @@ final class Growth {
 
   /** Adds a measurement, unless the last one is recent. */
   synchronized void add(Instant now, long usedBytes) {
+    samples.removeIf(sample -> StoreTime.isInFuture(sample.at, now));
     if (samples.isEmpty() || !now.isBefore(samples.getLast().at.plus(INTERVAL))) {
       samples.addLast(new Sample(now, usedBytes));
       while (samples.getFirst().at.isBefore(now.minus(WINDOW))) {

@@ -24,6 +24,14 @@ class GrowthTest {
   }
 
   @Test
+  void a_measurement_by_a_clock_that_was_ahead_does_not_prevent_forecasts() {
+    var growth = new Growth();
+    growth.add(START.plus(Duration.ofDays(1_000)), 0);
+    growth.add(START, 0);
+    assertThat(growth.forecast(START.plus(Duration.ofDays(2)), 100, 200)).isPresent();
+  }
+
+  @Test
   void the_growth_of_some_minutes_gives_no_forecast() {
     var growth = new Growth();
     growth.add(START, 0);

@@ -84,7 +84,8 @@ record RangeRepair(
     var page = new ArrayList<VersionState>();
     for (var next = scan.next(range.end()); next.isPresent(); next = scan.next(range.end())) {
       var version = next.get();
-      if (scope.expects(version) && terms.include(version) && !scope.isLeftToFeed(version)) {
+      boolean isOnItsWay = scope.isLeftToFeed(version) && !terms.isFarAhead(version);
+      if (scope.expects(version) && terms.include(version) && !isOnItsWay) {
         page.add(version);
       } else if (scope.expects(version)) {
         // The change feed still retries it.

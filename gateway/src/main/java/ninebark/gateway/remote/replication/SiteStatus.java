@@ -80,11 +80,17 @@ public record SiteStatus(
 
   /** Returns true if the source has stopped reporting. */
   public boolean isSilent(Instant now) {
-    return reported.filter(time -> time.plus(MAX_SILENCE).isBefore(now)).isPresent();
+    return reported.filter(time -> distance(time, now).compareTo(MAX_SILENCE) > 0).isPresent();
   }
 
   /** Returns true if the last verified equality is recent enough to rely on. */
   public boolean isVerified(Instant now) {
-    return !isSilent(now) && equalAt.filter(time -> time.plus(MAX_AGE).isAfter(now)).isPresent();
+    return !isSilent(now)
+        && equalAt.filter(time -> distance(time, now).compareTo(MAX_AGE) < 0).isPresent();
+  }
+
+  /** A time from a clock that was far ahead is no more recent than one that is long past. */
+  private static Duration distance(Instant time, Instant now) {
+    return Duration.between(time, now).abs();
   }
 }

@@ -3,6 +3,7 @@ package ninebark.gateway.s3.targets;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -53,8 +54,16 @@ public final class ComparisonFormat {
    * @param hasAcls true if access control lists count
    */
   public record Terms(Instant cutoff, Instant began, boolean hasAcls) {
+    /** A date that is so far ahead comes from a wrong clock, and not from a concurrent upload. */
+    private static final Duration FAR_AHEAD = Duration.ofDays(7);
+
     public boolean include(VersionState version) {
-      return !version.lastModified().isAfter(cutoff);
+      return !version.lastModified().isAfter(cutoff) || isFarAhead(version);
+    }
+
+    /** Returns true if the date of a version cannot show whether it is still on its way. */
+    public boolean isFarAhead(VersionState version) {
+      return version.lastModified().isAfter(began.plus(FAR_AHEAD));
     }
 
     /**

@@ -2,7 +2,7 @@ package ninebark.gateway.services.admin;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import ninebark.gateway.access.sigv4.SignatureVerifier;
 
@@ -17,16 +17,13 @@ final class UsedCommands {
   /** A signature may be dated in the future, so it can be valid for twice the accepted skew. */
   private static final Duration VALIDITY = SignatureVerifier.MAX_SKEW.multipliedBy(2);
 
-  /** The ids in the order of their use, with the time. */
-  private final Map<String, Instant> used = new LinkedHashMap<>();
+  /** The ids with the time of their use. */
+  private final Map<String, Instant> used = new HashMap<>();
 
   /** Returns false if the command was used before, or if there are too many. */
   synchronized boolean add(String id, Instant now) {
-    var oldest = now.minus(VALIDITY);
-    var entries = used.values().iterator();
-    while (entries.hasNext() && entries.next().isBefore(oldest)) {
-      entries.remove();
-    }
+    // The times are not in the order of use if the clock was set back.
+    used.values().removeIf(now.minus(VALIDITY)::isAfter);
     return used.size() < MAX_COMMANDS && used.putIfAbsent(id, now) == null;
   }
 }

@@ -371,6 +371,21 @@ class BucketVerifierTest {
   }
 
   @Test
+  void a_lost_version_with_a_future_date_is_sent_again() throws Exception {
+    var correct = now;
+    now = now.plus(Duration.ofDays(1_000));
+    var misdated = source.put("misdated");
+    verify();
+    var neverSent = source.put("never sent");
+    now = correct;
+    target = new Site();
+
+    verify();
+
+    assertThat(target.names()).containsExactly(misdated, neverSent);
+  }
+
+  @Test
   void a_version_that_the_source_has_lost_stays_at_the_target() throws Exception {
     var lost = new Site().replicated("rules");
     var version = lost.put("key");
