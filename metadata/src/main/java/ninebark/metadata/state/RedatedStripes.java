@@ -16,7 +16,7 @@ import ninebark.storagenode.StripeId;
  * makes a stripe older, and it is kept until the watermark has passed the time in the stripe's id.
  */
 final class RedatedStripes {
-  /** The most rows that one rise of the GC watermark deletes. */
+  /** Maximum number of obsolete rows that are deleted each time the GC watermark advances. */
   private static final int DELETED_AT_ONCE = 1_000;
 
   private RedatedStripes() {}
