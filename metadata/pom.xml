@@ -80,8 +80,8 @@
             <configuration>
               <includes>
                 <include>ninebark/metadata/fixture/**</include>
-                <include>ninebark/metadata/raft/MemoryQueries*</include>
-                <include>ninebark/metadata/raft/SimulatedIndexClient*</include>
+                <include>ninebark/metadata/raft/storage/MemoryQueries*</include>
+                <include>ninebark/metadata/raft/client/SimulatedIndexClient*</include>
               </includes>
             </configuration>
           </execution>

@@ -24,7 +24,7 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.RaftIndex;
+import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.shard.RocksMemory;
 

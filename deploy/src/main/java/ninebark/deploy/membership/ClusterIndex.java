@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.UUID;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.IndexMembers;
-import ninebark.metadata.raft.IndexTransport;
-import ninebark.metadata.raft.PartitionedIndex;
-import ninebark.metadata.raft.ReplicaMembership;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.replica.ReplicaMembership;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
+import ninebark.metadata.raft.routing.PartitionedIndex;
+import ninebark.metadata.raft.transport.IndexTransport;
 
 /**
  * The index replicas of a cluster, as a client or replica reaches them. The id of the Raft group is

@@ -12,7 +12,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Query;
 import ninebark.metadata.folder.IndexFolder;
-import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMembership;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;

@@ -23,7 +23,7 @@ import ninebark.storagenode.wire.StorageNodes;
  * @param roles all of them, if release 0.2.0 has written the entry
  * @param version counts the changes that the machine has made to this entry
  * @param raftAddress the {@code HOST:PORT} that the Raft logs have for its replica, if that is not
- *     its second port; see {@link ninebark.metadata.raft.MovedReplicas}
+ *     its second port; see {@link ninebark.metadata.raft.transport.MovedReplicas}
  * @param isConverted true if it became a member by a {@link Conversion}
  */
 public record Machine(

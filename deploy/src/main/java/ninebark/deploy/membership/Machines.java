@@ -15,7 +15,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Reports;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.MovedReplicas;
+import ninebark.metadata.raft.transport.MovedReplicas;
 import ninebark.storagenode.trust.CertificateName;
 import ninebark.storagenode.trust.ProcessRole;
 

@@ -18,7 +18,7 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.DamagedIndexException;
 import ninebark.metadata.mirror.IndexMirrors;
-import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMembership;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.Folders;

@@ -11,7 +11,7 @@ import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.tier.Tiers;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.shard.LocalDisks;

@@ -14,7 +14,7 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.PartitionBounds;
 import ninebark.metadata.Query;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;

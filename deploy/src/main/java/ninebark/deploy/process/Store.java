@@ -23,7 +23,7 @@ import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.erasure.Codecs;
 import ninebark.gateway.record.RunningReads;
 import ninebark.gateway.s3.backend.StorageClasses;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.ProcessClock;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.FailureDomains;

@@ -90,8 +90,8 @@ import ninebark.metadata.partition.PartitionBalancer;
 import ninebark.metadata.partition.PartitionList;
 import ninebark.metadata.partition.PartitionMonitor;
 import ninebark.metadata.quota.QuotaMonitor;
-import ninebark.metadata.raft.IndexMembers;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
 
 /**

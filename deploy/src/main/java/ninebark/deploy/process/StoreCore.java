@@ -12,7 +12,7 @@ import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.IndexInspector;
 import ninebark.metadata.RestoreHold;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.time.Timekeeper;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DataCipher;

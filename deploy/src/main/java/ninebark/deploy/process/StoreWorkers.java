@@ -34,7 +34,7 @@ import ninebark.metadata.RestoreHold;
 import ninebark.metadata.StoreClock;
 import ninebark.metadata.lease.BackgroundLeader;
 import ninebark.metadata.pack.LedgerBuilder;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.metadata.snapshot.IndexSnapshots;
 import ninebark.scrubber.Scrubber;
 import ninebark.scrubber.failover.DiskFailover;

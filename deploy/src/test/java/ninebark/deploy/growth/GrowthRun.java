@@ -38,7 +38,7 @@ import ninebark.gateway.services.admin.AdminEndpoint;
 import ninebark.metadata.Command;
 import ninebark.metadata.fixture.ComputedRows;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.ReplicaMembership;
+import ninebark.metadata.raft.replica.ReplicaMembership;
 import ninebark.metadata.recovery.IndexRecovery;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.Disks;

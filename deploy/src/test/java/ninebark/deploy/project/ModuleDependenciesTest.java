@@ -110,6 +110,8 @@ class ModuleDependenciesTest {
               "mirror ratis snapshot",
               "raft",
               "lease pack partition quota recovery time"),
+          "metadata.raft",
+          List.of("", "storage transport", "health", "client", "routing", "revert", "replica"),
           "lifecycle",
           List.of("", "access rules", "pack", "garbage", "archive", "backup", "tier"),
           "deploy",
@@ -138,7 +140,8 @@ class ModuleDependenciesTest {
 
   private static int innerLayer(JavaClass type, String module) {
     var names = type.getPackageName().split("\\.", -1);
-    var name = names.length > 2 ? names[2] : "";
+    int depth = 1 + module.split("\\.", -1).length;
+    var name = names.length > depth ? names[depth] : "";
     var layers = INNER_LAYERS.get(module);
     return IntStream.range(0, layers.size())
         .filter(layer -> List.of(layers.get(layer).split(" ", -1)).contains(name))
@@ -151,7 +154,7 @@ class ModuleDependenciesTest {
   void every_class_with_a_background_loop_offers_it_as_a_worker() {
     var owners =
         CLASSES.stream()
-            .filter(type -> !type.getPackageName().matches(".*\\.(raft|background)"))
+            .filter(type -> !type.getPackageName().matches(".*\\.(raft\\..*|background)"))
             .filter(type -> type.getFields().stream().anyMatch(ModuleDependenciesTest::isLoop))
             .map(type -> type.getEnclosingClass().orElse(type));
     assertThat(owners)

@@ -38,7 +38,8 @@ final class KindsOfRows {
         }
       }
     }
-    var history = Class.forName("ninebark.metadata.raft.LogHistory").getDeclaredField("ROW");
+    var history =
+        Class.forName("ninebark.metadata.raft.storage.LogHistory").getDeclaredField("ROW");
     history.setAccessible(true);
     decoders.put("log history", ((RecordRow<?>) history.get(null))::decode);
     decoders.put("annotation", AnnotationRow::decode);

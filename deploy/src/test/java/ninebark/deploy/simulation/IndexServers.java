@@ -13,7 +13,7 @@ import ninebark.metadata.ClockReadings;
 import ninebark.metadata.Command;
 import ninebark.metadata.Index;
 import ninebark.metadata.fixture.MemoryRows;
-import ninebark.metadata.raft.SimulatedIndexClient;
+import ninebark.metadata.raft.client.SimulatedIndexClient;
 import ninebark.metadata.state.Draft;
 import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.time.Timekeeper;

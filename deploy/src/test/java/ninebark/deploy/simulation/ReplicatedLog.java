@@ -17,7 +17,7 @@ import ninebark.metadata.message.OutcomeFormat;
 import ninebark.metadata.message.OutcomeFormat.EntryOutcome;
 import ninebark.metadata.message.QueryBatchFormat;
 import ninebark.metadata.message.QueryFormat;
-import ninebark.metadata.raft.MemoryQueries;
+import ninebark.metadata.raft.storage.MemoryQueries;
 import ninebark.metadata.rows.EntryFormat;
 import ninebark.metadata.rows.Family;
 import ninebark.metadata.rows.RowKeys;

@@ -13,7 +13,7 @@ import ninebark.metadata.Partition.Replica;
 import ninebark.metadata.PartitionPlacement;
 import ninebark.metadata.PartitionPlacement.Server;
 import ninebark.metadata.PartitionUse;
-import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.client.IndexMembers;
 
 /**
  * Spreads the replicas and leaders of the partitions over the servers of the index. One replica

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import ninebark.metadata.Index;
 import ninebark.metadata.SplitLimits;
-import ninebark.metadata.raft.PartitionDownException;
+import ninebark.metadata.raft.routing.PartitionDownException;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;

@@ -12,16 +12,16 @@ import ninebark.storagenode.record.Since;
  *
  * <p>To add a command, a query, a reply, or a field or constant of one, mark it with {@link Since}
  * and the level of the next release. Raise {@link #LEVEL} to that level once for each release.
- * {@link FeatureLevelGate} then keeps it from replicas that do not know it.
+ * {@code FeatureLevelGate} then keeps it from replicas that do not know it.
  *
  * @param level the feature level of the build
  * @param requiredLevel returns the feature level that a command or query needs
  */
-record Features(int level, ToIntFunction<Object> requiredLevel) {
+public record Features(int level, ToIntFunction<Object> requiredLevel) {
   /** Release 0.N.0 has level N, so all new formats until release 0.4.0 share level 4. */
-  static final int LEVEL = 4;
+  public static final int LEVEL = 4;
 
-  static final Features OF_THIS_BUILD = new Features(LEVEL, Features::requiredBy);
+  public static final Features OF_THIS_BUILD = new Features(LEVEL, Features::requiredBy);
 
   private static int requiredBy(Object message) {
     return switch (message) {

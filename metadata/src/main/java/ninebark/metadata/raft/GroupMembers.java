@@ -2,20 +2,28 @@ package ninebark.metadata.raft;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
 
 /**
  * The members of a Raft group.
  *
  * @param previous those before a change that is not finished; empty otherwise
  */
-record GroupMembers(Set<RaftPeerId> current, Set<RaftPeerId> previous) {
-  static GroupMembers of(RaftConfiguration configuration) {
+public record GroupMembers(Set<RaftPeerId> current, Set<RaftPeerId> previous) {
+  public static GroupMembers of(RaftConfiguration configuration) {
     return new GroupMembers(
         ids(configuration.getCurrentPeers()), ids(configuration.getPreviousPeers()));
+  }
+
+  /** Returns the leader as far as a replica knows it. */
+  public static Optional<RaftPeer> leaderOf(RaftServer.Division division) {
+    return Optional.ofNullable(division.getInfo().getLeaderId())
+        .map(id -> division.getRaftConf().getPeer(id));
   }
 
   private static Set<RaftPeerId> ids(Collection<RaftPeer> peers) {
@@ -24,7 +32,7 @@ record GroupMembers(Set<RaftPeerId> current, Set<RaftPeerId> previous) {
     return ids;
   }
 
-  boolean isMajority(Set<RaftPeerId> replicas) {
+  public boolean isMajority(Set<RaftPeerId> replicas) {
     return isMajority(current, replicas) && (previous.isEmpty() || isMajority(previous, replicas));
   }
 

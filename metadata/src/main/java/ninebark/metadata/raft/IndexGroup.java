@@ -31,7 +31,7 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
     }
   }
 
-  static IndexGroup of(Partition partition) {
+  public static IndexGroup of(Partition partition) {
     return new IndexGroup(
         partition.group(),
         partition.replicas().stream()
@@ -45,7 +45,7 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
   }
 
   /** Returns a partition's group on these servers, beginning with those that probably have it. */
-  IndexGroup around(Partition partition) {
+  public IndexGroup around(Partition partition) {
     var known = new ArrayList<>(of(partition).peers);
     peers.stream().filter(each -> !partition.replicaIds().contains(each.id())).forEach(known::add);
     return new IndexGroup(partition.group(), known);
@@ -74,7 +74,7 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
    *
    * @param leader leads the root partition, which has most to do
    */
-  Optional<String> firstCandidate(String leader) {
+  public Optional<String> firstCandidate(String leader) {
     var others = peers.stream().map(IndexPeer::id).filter(each -> !each.equals(leader)).sorted();
     var candidates = others.toList();
     return candidates.isEmpty()
@@ -82,15 +82,15 @@ public record IndexGroup(UUID id, List<IndexPeer> peers) {
         : Optional.of(candidates.get(Math.floorMod(id.hashCode(), candidates.size())));
   }
 
-  RaftGroupId raftId() {
+  public RaftGroupId raftId() {
     return RaftGroupId.valueOf(id);
   }
 
-  RaftGroup raftGroup() {
+  public RaftGroup raftGroup() {
     return RaftGroup.valueOf(raftId(), peers.stream().map(IndexGroup::raftPeer).toList());
   }
 
-  static RaftPeer raftPeer(IndexPeer peer) {
+  public static RaftPeer raftPeer(IndexPeer peer) {
     return RaftPeer.newBuilder()
         .setId(RaftPeerId.valueOf(peer.id()))
         .setAddress(peer.address())

@@ -29,7 +29,7 @@ public record IndexLimits(
     int logTailEntries,
     int logSegmentBytes) {
   /** The most commands of one Raft entry. */
-  static final int MAX_ENTRY_COMMANDS = 1_000;
+  public static final int MAX_ENTRY_COMMANDS = 1_000;
 
   private static final int MAX_ENTRY_BYTES = 1 << 20;
 
@@ -59,21 +59,21 @@ public record IndexLimits(
           4 << 20);
 
   /** Returns the most bytes of one Raft entry with several commands. */
-  int maxEntryBytes() {
+  public int maxEntryBytes() {
     return Math.min(MAX_ENTRY_BYTES, logSegmentBytes);
   }
 
-  int maxCommandBytes() {
+  public int maxCommandBytes() {
     return Math.min(MAX_COMMAND_BYTES, logSegmentBytes);
   }
 
   /** Returns the size of a log file of a data partition. */
-  int dataSegmentBytes() {
+  public int dataSegmentBytes() {
     return Math.min(DATA_SEGMENT_BYTES, logSegmentBytes);
   }
 
   /** Returns the number of data partitions that fit into a JVM with these limits of its memory. */
-  static long maxDataPartitions(long heapBytes, long directBytes) {
+  public static long maxDataPartitions(long heapBytes, long directBytes) {
     return Math.min(heapBytes / (2 * DATA_SEGMENT_BYTES), directBytes / MAX_COMMAND_BYTES)
         / MEMORY_DIVISOR;
   }

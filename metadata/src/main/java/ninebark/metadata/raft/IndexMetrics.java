@@ -17,7 +17,7 @@ import ninebark.metadata.Command;
 import ninebark.metadata.Query;
 
 /** Metrics of the index. Threads: safe. */
-final class IndexMetrics {
+public final class IndexMetrics {
   /** Upper limits of the histogram of commits. */
   private static final Duration[] BUCKETS =
       Stream.of(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000)
@@ -36,7 +36,7 @@ final class IndexMetrics {
   private final Map<Class<?>, Counter> commands = new ConcurrentHashMap<>();
   private final Map<Class<?>, Timer> queries = new ConcurrentHashMap<>();
 
-  IndexMetrics(MeterRegistry registry) {
+  public IndexMetrics(MeterRegistry registry) {
     this.registry = registry;
     commits =
         Timer.builder("ninebark.index.commit")
@@ -70,7 +70,7 @@ final class IndexMetrics {
             .register(registry);
   }
 
-  <T> void gauge(String name, String description, T index, ToDoubleFunction<T> value) {
+  public <T> void gauge(String name, String description, T index, ToDoubleFunction<T> value) {
     gauges.add(
         Gauge.builder("ninebark.index." + name, index, value)
             .description(description)
@@ -78,15 +78,15 @@ final class IndexMetrics {
   }
 
   /** Removes the gauges, so that a reopened index can register its own. */
-  void close() {
+  public void close() {
     gauges.forEach(registry::remove);
   }
 
-  Timer commits() {
+  public Timer commits() {
     return commits;
   }
 
-  void submitted(Command<?> command) {
+  public void submitted(Command<?> command) {
     commands
         .computeIfAbsent(
             command.getClass(),
@@ -98,7 +98,7 @@ final class IndexMetrics {
         .increment();
   }
 
-  Timer queries(Query<?> query) {
+  public Timer queries(Query<?> query) {
     return queries.computeIfAbsent(
         query.getClass(),
         type ->
@@ -112,24 +112,24 @@ final class IndexMetrics {
     return type.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "_").toLowerCase(Locale.ROOT);
   }
 
-  void packed(int count, int bytes) {
+  public void packed(int count, int bytes) {
     batchCommands.record(count);
     batchBytes.record(bytes);
   }
 
-  void bundled(int count) {
+  public void bundled(int count) {
     bundleQueries.record(count);
   }
 
-  void refused() {
+  public void refused() {
     refused.increment();
   }
 
-  void retried() {
+  public void retried() {
     retried.increment();
   }
 
-  void listed(long rows) {
+  public void listed(long rows) {
     rowsTouched.increment((double) rows);
   }
 }

@@ -25,8 +25,8 @@ import ninebark.metadata.state.PartitionState;
 import ninebark.metadata.state.QueryEvaluator;
 
 /**
- * Compares the rows of a {@linkplain ninebark.metadata.raft.KeptReplicas kept replica} with the
- * running index, and changes neither. It reads both in pages, and looks up only what differs.
+ * Compares the rows of a {@linkplain ninebark.metadata.raft.revert.KeptReplicas kept replica} with
+ * the running index, and changes neither. It reads both in pages, and looks up only what differs.
  *
  * <p>Buckets are matched by name, because the index may have given a lost id to a new bucket.
  */

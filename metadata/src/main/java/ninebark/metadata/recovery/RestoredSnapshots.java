@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.ObjectKey;
-import ninebark.metadata.raft.RecoveredReplica;
+import ninebark.metadata.raft.replica.RecoveredReplica;
 import ninebark.metadata.recovery.ContentAssembler.CompleteContent;
 import ninebark.metadata.rocks.RocksRowStore;
 import ninebark.metadata.snapshot.Snapshot;

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import ninebark.metadata.ClockReadings;
-import ninebark.metadata.raft.IndexMembers;
 import ninebark.metadata.raft.IndexPeer;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
 
 /**
  * The machines that run a replica of the index, as the clocks of a cluster. They include those that

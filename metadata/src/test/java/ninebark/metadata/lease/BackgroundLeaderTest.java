@@ -17,7 +17,7 @@ import ninebark.metadata.Index;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.RaftIndex;
+import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,10 +1,10 @@
 package ninebark.metadata.raft;
 
 /** Lets tests reach the parts of a replica. */
-final class PrivateFields {
+public final class PrivateFields {
   private PrivateFields() {}
 
-  static Object get(Object owner, String name) {
+  public static Object get(Object owner, String name) {
     try {
       var field = owner.getClass().getDeclaredField(name);
       field.setAccessible(true);

@@ -22,7 +22,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.VersionId;
 import ninebark.metadata.VersionSelector;
 import ninebark.metadata.VersionState;
-import ninebark.metadata.raft.KeptReplicas;
+import ninebark.metadata.raft.revert.KeptReplicas;
 import ninebark.metadata.recovery.LostWrites;
 import ninebark.metadata.recovery.LostWrites.Difference;
 import ninebark.metadata.rows.DamagedRowException;

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.metadata.partition.PartitionList;
-import ninebark.metadata.raft.IndexMembers;
+import ninebark.metadata.raft.client.IndexMembers;
 
 /** The known state of the index replicas. */
 sealed interface Replicas {

@@ -29,25 +29,26 @@ enum Correction {
   DURABLE_SNAPSHOT("ratis/IncomingSnapshots", "syncFiles(chunk);", ""),
   CONTRADICTING_LOG("ratis/IncomingSnapshots", "log.truncate(position.getIndex()).join();", ""),
   VOTE_AFTER_SNAPSHOT("ratis/CorrectedReplica", "IncomingSnapshots.requireInstalled(replica);", ""),
-  SYNC_AT_START("raft/LogInspector", "Folders.sync(segments.getLast().file);", ""),
+  SYNC_AT_START("raft/storage/LogInspector", "Folders.sync(segments.getLast().file);", ""),
   ONE_ELECTION("ratis/ElectionTimeouts", "elections.isEmpty() &&", ""),
-  ONE_CHANGE("raft/IndexMembers", "next.size() == current.size()", "true"),
-  CONFIRMED_READS("raft/RaftIndex", "newestOfOthers = claim.await();", "newestOfOthers = 0;"),
-  FOLLOWER_READS("raft/FollowerReads", "&& follower.appliedIndex() >= applied.index()", ""),
+  ONE_CHANGE("raft/client/IndexMembers", "next.size() == current.size()", "true"),
+  CONFIRMED_READS(
+      "raft/replica/RaftIndex", "newestOfOthers = claim.await();", "newestOfOthers = 0;"),
+  FOLLOWER_READS("raft/replica/FollowerReads", "&& follower.appliedIndex() >= applied.index()", ""),
   UNKNOWN_CANDIDATE("ratis/Votes", "isMember(candidate) &&", ""),
   NEW_MEMBER("ratis/Votes", "&& isMember(voter.getId());", ";"),
   REMOVED_MEMBER("ratis/Votes", "lastBeforeRemoval().orElseGet(this::last)", "last()"),
   LOST_REPLY("ratis/ResendingAppender", "&& isIdle()", "&& false"),
   LAST_CHUNK("ratis/ResendingAppender", "&& isRunning()", "&& false"),
   CHUNK_ORDER("ratis/IncomingSnapshots", "chunk.getRequestIndex() != nextChunk", "false"),
-  REMOVED_LEADER("raft/Succession", "return leader;", "return Optional.empty();"),
+  REMOVED_LEADER("raft/health/Succession", "return leader;", "return Optional.empty();"),
   FORMER_MEMBER(
-      "raft/PartitionFolders",
+      "raft/replica/PartitionFolders",
       "ReplicaResync.join(empty, standing);",
       "if (wasStarted(group)) ReplicaResync.begin(part); ReplicaResync.join(empty, standing);"),
-  LOST_FOLDER("raft/RevertGuard", "return hasOwnEntries() ||", "return true ||"),
-  REVERTED_FOLDER("raft/RevertGuard", "index > missedIndex &&", "false &&"),
-  REVERTED_VOTE("raft/RevertGuard", "hardState.abstain(replica, found.get().term());", "");
+  LOST_FOLDER("raft/revert/RevertGuard", "return hasOwnEntries() ||", "return true ||"),
+  REVERTED_FOLDER("raft/revert/RevertGuard", "index > missedIndex &&", "false &&"),
+  REVERTED_VOTE("raft/revert/RevertGuard", "hardState.abstain(replica, found.get().term());", "");
 
   record Edit(String type, String on, String off) {
     String source() {

@@ -56,7 +56,7 @@ public final class ExplorerAgent implements ClassFileTransformer {
               + "|raftlog/(RaftLog|RaftLogBase|segmented/SegmentedRaftLog(Worker)?)"
               + "|impl/(RaftServerImpl|ServerState|RoleInfo|LeaderElection|FollowerState"
               + "|LeaderStateImpl|StateMachineUpdater|SnapshotInstallationHandler)))(\\$.*)?"
-              + "|ninebark/metadata/(ratis/.*|raft/(RaftReplica|RatisStateMachine|RevertGuard"
+              + "|ninebark/metadata/(ratis/.*|raft/\\w+/(RaftReplica|RatisStateMachine|RevertGuard"
               + "|LeaderCheck|ReplicaHistory|ReplicaResync|SelfRepairingIndex|PartitionReplica"
               + "|Checkpoints|LogPurge|DivergenceCheck)(\\$.*)?)");
 

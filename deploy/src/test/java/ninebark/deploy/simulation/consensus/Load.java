@@ -25,8 +25,8 @@ import ninebark.metadata.Precondition;
 import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.metadata.fixture.KeyHistory;
-import ninebark.metadata.raft.PartitionedIndex;
-import ninebark.metadata.raft.SelfRepairingIndex;
+import ninebark.metadata.raft.replica.SelfRepairingIndex;
+import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.failure.Failures;
 
 /**

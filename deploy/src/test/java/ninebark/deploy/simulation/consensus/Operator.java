@@ -12,8 +12,8 @@ import ninebark.metadata.Command;
 import ninebark.metadata.KeyPosition;
 import ninebark.metadata.Query;
 import ninebark.metadata.StoreTime;
-import ninebark.metadata.raft.IndexMembers;
-import ninebark.metadata.raft.PartitionedIndex;
+import ninebark.metadata.raft.client.IndexMembers;
+import ninebark.metadata.raft.routing.PartitionedIndex;
 import ninebark.storagenode.failure.Failures;
 
 /**

@@ -20,7 +20,7 @@ import ninebark.deploy.simulation.Violation;
 import ninebark.deploy.simulation.consensus.Nemesis.Fault;
 import ninebark.metadata.raft.IndexGroup;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.IndexTransport;
+import ninebark.metadata.raft.transport.IndexTransport;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;

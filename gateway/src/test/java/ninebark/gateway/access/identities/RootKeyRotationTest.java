@@ -16,7 +16,7 @@ import ninebark.gateway.access.identities.Identities.Change;
 import ninebark.gateway.access.sigv4.AccessKeys.AccessKey;
 import ninebark.metadata.fixture.StandaloneIndex;
 import ninebark.metadata.raft.IndexLimits;
-import ninebark.metadata.raft.RaftIndex;
+import ninebark.metadata.raft.replica.RaftIndex;
 import ninebark.storagenode.RootKeys;
 import ninebark.storagenode.shard.RocksMemory;
 import org.junit.jupiter.api.AfterEach;

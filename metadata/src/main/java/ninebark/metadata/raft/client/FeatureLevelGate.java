@@ -1,0 +1,251 @@
+package ninebark.metadata.raft.client;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import ninebark.metadata.Command;
+import ninebark.metadata.Index;
+import ninebark.metadata.Query;
+import ninebark.metadata.Upgrade;
+import ninebark.metadata.raft.Features;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.background.BackgroundLoop;
+import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.failure.Failures;
+import ninebark.storagenode.record.Since;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses commands and queries of a new release until its upgrade is finished. Until then the
+ * previous release can return, which could not read them. The index stores the feature level in
+ * use. This level never falls, so it also holds while a replica is offline.
+ *
+ * <p>An upgrade is finished by {@link #finish}, or some days after all replicas run the new
+ * release. A new store uses the level of its first release at once.
+ *
+ * <p>Threads: one of its own polls the replicas; callers wait for a running check.
+ */
+public final class FeatureLevelGate implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FeatureLevelGate.class);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(20);
+  private static final Duration IDLE_INTERVAL = Duration.ofDays(1);
+
+  /** Time to try a new release before its upgrade finishes by itself. */
+  private static final Duration TRIAL_TIME = Duration.ofDays(7);
+
+  /** The replicas of a starting cluster become available one after the other. */
+  private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
+
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
+  /**
+   * Time for which a failed check is remembered, so that waiting commands do not each query the
+   * replicas.
+   */
+  private static final Duration REFUSAL_LIFETIME = Duration.ofSeconds(1);
+
+  private final Index index;
+
+  /** The replicas; empty if the only one is in this process. */
+  private final Optional<IndexMembers> members;
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final BackgroundLoop loop;
+  private final Deadline startupEnd = Deadline.after(STARTUP_TIME);
+  private final Features features;
+  private volatile long clusterLevel = Since.FIRST;
+
+  /** End of the trial time; empty until all replicas run this release. */
+  private Optional<Deadline> trialEnd = Optional.empty();
+
+  private IOException refusal = new IOException("replicas not queried yet");
+  private Deadline refusalEnd = Deadline.after(Duration.ZERO);
+
+  public FeatureLevelGate(Index index, Optional<IndexMembers> members, Features features) {
+    this.index = index;
+    this.members = members;
+    this.features = features;
+    loop = new BackgroundLoop("feature-level", Cost.CONSTANT, POLL_INTERVAL, this::run);
+  }
+
+  public void start() {
+    loop.start();
+  }
+
+  private Duration run() {
+    if (clusterLevel >= features.level()) {
+      return IDLE_INTERVAL;
+    }
+    lock.lock();
+    try {
+      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      if (clusterLevel >= features.level()) {
+        return IDLE_INTERVAL;
+      }
+      if (index.query(new Query.ReadClusterMap()).isEmpty()) {
+        return POLL_INTERVAL; // A new store, see beginStore().
+      }
+      requireReplicas();
+      if (trialEnd.isEmpty()) {
+        trialEnd = Optional.of(Deadline.after(TRIAL_TIME));
+        LOG.info(
+            "all replicas of the index run the new release. Its new features begin with 'ninebark"
+                + " upgrade finish', or after {} days; until then the previous release can return",
+            TRIAL_TIME.toDays());
+      } else if (trialEnd.get().left().isZero()) {
+        raise();
+      }
+    } catch (IOException failure) {
+      LOG.debug("some replicas run an older release than this process", failure);
+    } finally {
+      lock.unlock();
+    }
+    return POLL_INTERVAL;
+  }
+
+  /**
+   * Returns if the level in use includes the command or query. Outside an upgrade it costs nothing.
+   *
+   * @throws IOException if the upgrade is not finished
+   */
+  public void require(Object message) throws IOException {
+    if (clusterLevel >= features.level()) {
+      return;
+    }
+    if (message instanceof Command.PublishClusterMap) {
+      beginStore();
+    }
+    int level = features.requiredLevel().applyAsInt(message);
+    while (level > clusterLevel) {
+      try {
+        require(level, message.getClass().getSimpleName());
+        return;
+      } catch (IOException failure) {
+        if (startupEnd.left().isZero()) {
+          throw failure;
+        }
+      }
+      try {
+        Thread.sleep(RETRY_INTERVAL);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while querying the replicas of the index");
+      }
+    }
+  }
+
+  /** Uses all features of this release if no older one can have used the store. */
+  private void beginStore() throws IOException {
+    if (index.query(new Query.ReadClusterMap()).isEmpty()) {
+      var _ = finish();
+    }
+  }
+
+  private void require(int level, String message) throws IOException {
+    lock.lock();
+    try {
+      if (level > clusterLevel && refusalEnd.left().isZero()) {
+        refresh(level);
+      }
+      if (level > clusterLevel) {
+        throw new IOException(
+            "%s: needs feature level %d of the index, %s"
+                .formatted(message, level, Failures.describe(refusal)),
+            refusal);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void refresh(int level) {
+    try {
+      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      if (level > clusterLevel) {
+        requireReplicas();
+        throw new IOException(
+            "which is not in use yet; 'ninebark upgrade finish' ends the upgrade");
+      }
+    } catch (IOException failure) {
+      refusal = failure;
+      refusalEnd = Deadline.after(REFUSAL_LIFETIME);
+    }
+  }
+
+  /** Requires that all replicas run this release or a later one. */
+  private void requireReplicas() throws IOException {
+    if (members.isEmpty()) {
+      return;
+    }
+    for (var member : members.get().list()) {
+      long known;
+      try {
+        known =
+            members.get().client().queryReplica(member.id(), new Query.ReadReplicaFeatureLevel());
+      } catch (IOException failure) {
+        throw new IOException(
+            "replica %s does not report its feature level: %s"
+                .formatted(member.id(), Failures.describe(failure)),
+            failure);
+      }
+      if (known < features.level()) {
+        throw new IOException(
+            "replica %s runs an older release; upgrade it first".formatted(member.id()));
+      }
+    }
+  }
+
+  private void raise() throws IOException {
+    index.submit(new Command.RaiseFeatureLevel(features.level()));
+    clusterLevel = features.level();
+    refusalEnd = Deadline.after(Duration.ZERO);
+    LOG.info(
+        "the index uses the formats of feature level {}, which older releases cannot read",
+        clusterLevel);
+  }
+
+  /** Returns the state of the upgrade to this release. */
+  public Upgrade state() throws IOException {
+    lock.lock();
+    try {
+      clusterLevel = index.query(new Query.ReadFeatureLevel());
+      var obstacle = Optional.<String>empty();
+      if (clusterLevel < features.level()) {
+        try {
+          requireReplicas();
+        } catch (IOException found) {
+          obstacle = Optional.of(Failures.describe(found));
+        }
+      }
+      return new Upgrade(clusterLevel, features.level(), obstacle);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Uses all features of this release from now on, unless a replica lacks them, and returns the
+   * state afterwards.
+   */
+  public Upgrade finish() throws IOException {
+    lock.lock();
+    try {
+      var state = state();
+      if (state.isFinished() || state.obstacle().isPresent()) {
+        return state;
+      }
+      raise();
+      return state();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+  }
+}

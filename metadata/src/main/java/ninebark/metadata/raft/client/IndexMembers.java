@@ -1,0 +1,642 @@
+package ninebark.metadata.raft.client;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import ninebark.metadata.ClockReadings;
+import ninebark.metadata.Partition;
+import ninebark.metadata.PartitionPlacement;
+import ninebark.metadata.Query;
+import ninebark.metadata.raft.IndexGroup;
+import ninebark.metadata.raft.IndexPeer;
+import ninebark.metadata.raft.health.ProbeReply;
+import ninebark.metadata.raft.transport.IndexTransport;
+import ninebark.metadata.raft.transport.ReplicaConnection;
+import ninebark.storagenode.Deadline;
+import ninebark.storagenode.failure.Failures;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.protocol.GroupInfoReply;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.protocol.exceptions.TimeoutIOException;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes the members of the index's Raft group while it is in use. One replica changes at a time,
+ * a majority always remains, and a new replica votes only after it has caught up.
+ *
+ * <p>A new replica is started first, as {@code ReplicaMembership.JoiningMember} with an empty
+ * folder. A member that lost its folder can be started in the same way: it finds that it is a
+ * member, and is resynced (see {@code ReplicaResync.join}).
+ *
+ * <p>Threads: safe; calls block until the change is committed.
+ */
+public final class IndexMembers implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexMembers.class);
+
+  /** Far more than a new replica needs to receive a snapshot and catch up. */
+  private static final Duration CHANGE_TIMEOUT = Duration.ofHours(1);
+
+  /** Time in which a leader is elected and accepts changes, and a busy replica responds. */
+  private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(20);
+
+  /**
+   * Time for which the leader asks an invited server again and again. The replica of a former
+   * member closes within a second unless it is added, so rare requests could always find it closed.
+   */
+  private static final Duration INVITATION_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Attempts to add a replica; the leader gives it up when it is silent for two seconds. */
+  private static final int MAX_JOIN_ATTEMPTS = 8;
+
+  /** A follower that has not responded for so long counts as offline. */
+  public static final Duration MAX_SILENCE = Duration.ofSeconds(3);
+
+  private final IndexGroup configured;
+  private final LeaderClient client;
+
+  /** The deadline of each connection whose requests time out; then it is replaced. */
+  private final Map<RaftPeerId, Deadline> reconnects = new ConcurrentHashMap<>();
+
+  /** Members when a leader was last found; the configured ones may have been replaced since. */
+  private volatile List<RaftPeer> lastSeen = List.of();
+
+  IndexMembers(IndexGroup configured, LeaderClient client) {
+    this.configured = configured;
+    this.client = client;
+  }
+
+  /**
+   * @param configured the initial or configured members; the current ones are queried from them
+   */
+  public static IndexMembers connect(IndexGroup configured, IndexTransport transport)
+      throws IOException {
+    return new IndexMembers(configured, LeaderClient.open(configured, transport));
+  }
+
+  /**
+   * A member as the leader sees it.
+   *
+   * @param sinceLastResponse time since its last response to the leader; zero for the leader itself
+   */
+  public record Member(
+      String id,
+      String address,
+      boolean isLeader,
+      long committedIndex,
+      Duration sinceLastResponse) {}
+
+  public List<Member> list() throws IOException {
+    return list(BUSY_TIMEOUT);
+  }
+
+  /**
+   * Returns the current members.
+   *
+   * @param timeout how long to search for a leader
+   */
+  public List<Member> list(Duration timeout) throws IOException {
+    var info = leaderInfo(timeout);
+    var members = new ArrayList<Member>();
+    for (var peer : info.getGroup().getPeers()) {
+      members.add(
+          new Member(
+              peer.getId().toString(),
+              peer.getAddress(),
+              info.getServerId().equals(peer.getId()),
+              committed(info, peer.getId()),
+              sinceLastResponse(info, peer.getId())));
+    }
+    return List.copyOf(members);
+  }
+
+  /** Returns the members with what they say about themselves, if they respond. */
+  public List<PartitionPlacement.Server> servers() throws IOException {
+    var servers = new ArrayList<PartitionPlacement.Server>();
+    for (var member : list()) {
+      var az = configuredAz(member.id());
+      var freeBytes = OptionalLong.empty();
+      boolean hasMemory = true;
+      if (member.sinceLastResponse().compareTo(MAX_SILENCE) < 0) {
+        try {
+          az = client.queryReplica(member.id(), new Query.ReadReplicaAz());
+          hasMemory = client.queryReplica(member.id(), new Query.ReadReplicaRoom()) > 0;
+          freeBytes =
+              OptionalLong.of(client.queryReplica(member.id(), new Query.ReadReplicaFreeSpace()));
+        } catch (IOException _) {
+          // It counts as offline.
+        }
+      }
+      int colon = member.address().lastIndexOf(':');
+      var replica =
+          new Partition.Replica(
+              member.id(),
+              member.address().substring(0, colon),
+              Integer.parseInt(member.address().substring(colon + 1)),
+              az);
+      servers.add(new PartitionPlacement.Server(replica, freeBytes, hasMemory));
+    }
+    return List.copyOf(servers);
+  }
+
+  /** Reads the wall clocks of the members, and of these further servers, which may not vote. */
+  public ClockReadings readClocks(List<IndexPeer> listed) throws IOException {
+    var voters = leaderInfo(MAX_SILENCE).getGroup().getPeers();
+    var addresses = new HashMap<String, String>();
+    listed.forEach(peer -> addresses.put(peer.id(), peer.address()));
+    for (var voter : voters) {
+      // A replaced replica may still be listed with the address of its successor.
+      addresses.values().remove(voter.getAddress());
+      addresses.put(voter.getId().toString(), voter.getAddress());
+    }
+    return new ClockReadings(ClockPoll.read(client.connections(), addresses), voters.size());
+  }
+
+  /** Returns the AZ of a replica; "?" if it was added after this process read its configuration. */
+  public String configuredAz(String id) {
+    return configured.peers().stream()
+        .filter(peer -> peer.id().equals(id))
+        .map(IndexPeer::az)
+        .findFirst()
+        .orElse("?");
+  }
+
+  private static Duration sinceLastResponse(GroupInfoReply info, RaftPeerId id) {
+    return info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .filter(follower -> RaftPeerId.valueOf(follower.getId().getId()).equals(id))
+        .map(follower -> Duration.ofMillis(follower.getLastRpcElapsedTimeMs()))
+        .findFirst()
+        .orElse(Duration.ZERO);
+  }
+
+  private static long committed(GroupInfoReply info, RaftPeerId id) {
+    return info.getCommitInfos().stream()
+        .filter(commit -> RaftPeerId.valueOf(commit.getServer().getId()).equals(id))
+        .mapToLong(CommitInfoProto::getCommitIndex)
+        .findFirst()
+        .orElse(-1);
+  }
+
+  /**
+   * Adds a replica that was started as a joining member.
+   *
+   * @throws IOException if it cannot be reached, the group is full, or too few members respond
+   */
+  public void add(IndexPeer joiner) throws IOException {
+    change(Optional.of(joiner), Optional.empty());
+  }
+
+  /** Removes a replica, which may already be offline. Its folder cannot be used again. */
+  public void remove(String leaver) throws IOException {
+    change(Optional.empty(), Optional.of(leaver));
+  }
+
+  /** Replaces a replica by one that was started as a joining member: adds, and then removes. */
+  public void replace(String leaver, IndexPeer joiner) throws IOException {
+    change(Optional.of(joiner), Optional.of(leaver));
+  }
+
+  /** Returns true if a member avoids leading, or does not respond. */
+  public boolean staysAway(String id) throws IOException {
+    return list().stream()
+        .filter(member -> member.id().equals(id))
+        .allMatch(
+            member ->
+                ProbeReply.request(client.connections(), member.address())
+                    .handle(
+                        (reply, failure) ->
+                            failure != null
+                                || reply.filter(its -> its.server().staysAway()).isPresent())
+                    .join());
+  }
+
+  /** Lets another member lead. If it cannot do so within a second, the leader goes on. */
+  public void transferLeadership(String to) throws IOException {
+    transferLeadership(Optional.of(RaftPeerId.valueOf(to)));
+  }
+
+  /**
+   * Makes the leader step down and forces an election. A leader that knows how much of the log a
+   * replica had never sends it older entries, although the replica may have lost them.
+   */
+  public void restartElection() throws IOException {
+    transferLeadership(Optional.empty());
+  }
+
+  private void transferLeadership(Optional<RaftPeerId> to) throws IOException {
+    var info = leaderInfo(BUSY_TIMEOUT);
+    client.transferLeadership(info.getServerId(), List.copyOf(info.getGroup().getPeers()), to);
+  }
+
+  /**
+   * Commits a no-op entry.
+   *
+   * @return its log index, which follows everything that was committed before this call
+   */
+  public long commitNoOp() throws IOException {
+    var info = leaderInfo(BUSY_TIMEOUT);
+    return client.commitNoOp(info.getServerId(), List.copyOf(info.getGroup().getPeers()));
+  }
+
+  /**
+   * The state of a group that matters to a replica without files.
+   *
+   * @param isMember true if the group counts the votes of this replica
+   * @param term at least that of every leader that was elected before
+   * @param logIndex follows all entries that were committed before
+   */
+  public record Standing(boolean isMember, long term, long logIndex) {}
+
+  /** Reads the standing of a replica that does not run. A majority of the others must run. */
+  public Standing standing(String replica) throws IOException {
+    long logIndex = commitNoOp();
+    var info = leaderInfo(BUSY_TIMEOUT);
+    if (committed(info, info.getServerId()) < logIndex) {
+      throw new IOException("replica " + info.getServerId() + " is an outdated leader");
+    }
+    return new Standing(
+        names(info.getGroup().getPeers()).contains(replica),
+        info.getRoleInfoProto().getLeaderInfo().getTerm(),
+        logIndex);
+  }
+
+  /** Takes the next step towards other members of a partition, whose replicas run already. */
+  public void changeTo(List<RaftPeer> current, List<IndexPeer> members) throws IOException {
+    var wanted = members.stream().map(IndexGroup::raftPeer).toList();
+    var target = nextMembers(current, wanted);
+    awaitJoiners(current, target);
+    var joiner = target.stream().filter(peer -> !current.contains(peer)).findFirst();
+    requireMajority(current, target, joiner.map(peer -> peer.getId().toString()));
+    setMembers(current, target);
+  }
+
+  /**
+   * Adds one member, or else removes one. A new leader of Ratis 3.3.0 ignores the old members of an
+   * unfinished change (LeaderStateImpl.StartupLogEntry). That is safe only if each old majority
+   * overlaps each new one.
+   */
+  private List<RaftPeer> nextMembers(List<RaftPeer> current, List<RaftPeer> wanted) {
+    var next = new ArrayList<>(current);
+    wanted.stream().filter(peer -> !current.contains(peer)).findFirst().ifPresent(next::add);
+    if (next.size() == current.size()) {
+      // An offline one goes first, so that a majority remains.
+      current.stream()
+          .filter(peer -> !wanted.contains(peer))
+          .min(Comparator.comparing(peer -> responds(peer, Deadline.after(Duration.ZERO))))
+          .ifPresent(next::remove);
+    }
+    return next;
+  }
+
+  private void awaitJoiners(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
+    var deadline = Deadline.after(INVITATION_TIMEOUT);
+    var silent = findSilentJoiner(current, target);
+    while (silent.isPresent()) {
+      if (deadline.left().isZero()) {
+        throw new IOException(
+            "replica %s: no response at %s, so the members cannot become %s"
+                .formatted(silent.get().getId(), silent.get().getAddress(), names(target)));
+      }
+      pause("interrupted while waiting for a new replica of a partition");
+      silent = findSilentJoiner(current, target);
+    }
+  }
+
+  private void change(Optional<IndexPeer> joiner, Optional<String> leaver) throws IOException {
+    var info = leaderInfo(BUSY_TIMEOUT);
+    var current = List.copyOf(info.getGroup().getPeers());
+    var target = new ArrayList<>(current);
+    if (leaver.isPresent()) {
+      var id = RaftPeerId.valueOf(leaver.get());
+      if (!target.removeIf(peer -> peer.getId().equals(id))) {
+        throw new IOException("unknown replica " + id + ", the index has " + names(current));
+      }
+      if (target.isEmpty() && joiner.isEmpty()) {
+        throw new IOException(
+            "replica " + id + ": the last replica of the index cannot be removed");
+      }
+    }
+    if (joiner.isPresent()) {
+      var peer = IndexGroup.raftPeer(joiner.get());
+      if (current.stream().anyMatch(member -> member.getId().equals(peer.getId()))) {
+
+        throw new IOException(
+            "replica %s: is already a member of the index; an id can be used only once"
+                .formatted(peer.getId()));
+      }
+      target.add(peer);
+      if (target.size() > IndexGroup.MAX_REPLICAS) {
+        throw new IOException(
+            "an index has at most %s replicas, found %s"
+                .formatted(IndexGroup.MAX_REPLICAS, names(current)));
+      }
+      requireUnused(peer);
+    }
+    requireMajority(current, target, joiner.map(IndexPeer::id));
+    var next = nextMembers(current, target);
+    setMembers(current, next);
+    if (next.size() > target.size()) {
+      setMembers(next, target);
+    }
+  }
+
+  /**
+   * Replaces the current members by these, unless the members have changed meanwhile. Returns or
+   * fails when the leader has finished the change. They must differ by one: see {@link
+   * #nextMembers}.
+   */
+  void setMembers(List<RaftPeer> current, List<RaftPeer> target) throws IOException {
+    long begun = System.nanoTime();
+    int joinAttempts = 0;
+    boolean needsEntry = !current.containsAll(target);
+    while (true) {
+      IOException failure;
+      try {
+        if (needsEntry) {
+          // The leader learns how far a replica is only when the replica acknowledges a new entry.
+          // So it would wait for ever for a replica that has the whole log from a failed attempt.
+          var _ = commitNoOp();
+          needsEntry = false;
+        }
+        var leader = leaderInfo(BUSY_TIMEOUT).getServerId();
+        var reply = client.setMembers(leader, current, target);
+        if (reply.isSuccess()) {
+          return;
+        }
+        failure = new IOException(failure(reply), reply.getException());
+      } catch (IOException e) {
+        failure = e;
+      }
+      boolean isTimedOut = hasCause(failure, ReconfigurationTimeoutException.class);
+      if (isTimedOut) {
+        LOG.info("index members {}: a new replica did not catch up in time", names(target));
+        needsEntry = true;
+      }
+      boolean isRetried =
+          isTimedOut
+              ? ++joinAttempts < MAX_JOIN_ATTEMPTS && findSilentJoiner(current, target).isEmpty()
+              : System.nanoTime() - begun <= retryTime(failure).toNanos();
+      if (!isRetried) {
+        // If a response is lost, the retried request finds the members changed.
+        var now = names(leaderInfo(BUSY_TIMEOUT).getGroup().getPeers());
+        if (now.equals(names(target))) {
+          return;
+        }
+        throw new IOException(
+            "the replicas of the index were not changed, they are %s: %s"
+                .formatted(now, Failures.describe(failure)),
+            failure);
+      }
+      pause("interrupted while the replicas of the index change");
+    }
+  }
+
+  /** Returns the first replica that joins with this change and does not respond. */
+  private Optional<RaftPeer> findSilentJoiner(List<RaftPeer> current, List<RaftPeer> target) {
+    var deadline = Deadline.after(BUSY_TIMEOUT);
+    return target.stream()
+        .filter(peer -> !current.contains(peer))
+        .filter(joiner -> !responds(joiner, deadline))
+        .findFirst();
+  }
+
+  /** Returns the time for which a change is retried after this failure. */
+  static Duration retryTime(IOException failure) {
+    if (hasCause(failure, ReconfigurationInProgressException.class)
+        || hasCause(failure, TimeoutIOException.class)) {
+      // The leader may still be working on this change or an earlier one.
+      return CHANGE_TIMEOUT;
+    }
+    return hasCause(failure, RaftRetryFailureException.class) ? BUSY_TIMEOUT : Duration.ZERO;
+  }
+
+  private static boolean hasCause(Throwable failure, Class<? extends IOException> type) {
+    for (var cause = failure; cause != null; cause = cause.getCause()) {
+      if (type.isInstance(cause)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static void pause(String interrupted) throws IOException {
+    try {
+      Thread.sleep(50);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException(interrupted);
+    }
+  }
+
+  /**
+   * Requires that the joining replica runs, belongs to this group, and does not count itself as a
+   * member. It may know the other members already, because it receives the log before it is added
+   * and keeps that log if the attempt fails.
+   */
+  private void requireUnused(RaftPeer joiner) throws IOException {
+    GroupInfoReply found;
+    try {
+      found = info(joiner, Deadline.after(BUSY_TIMEOUT));
+    } catch (IOException e) {
+      throw new IOException(
+          ("replica %s: no response at %s; start it first, as a joining member with"
+                  + " an empty folder")
+              .formatted(joiner.getId(), joiner.getAddress()),
+          e);
+    }
+    if (found.getGroup().getPeer(joiner.getId()) != null) {
+      throw new IOException(
+          ("replica %s at %s: was already a member of an index; a joining member"
+                  + " starts with an empty folder")
+              .formatted(joiner.getId(), joiner.getAddress()));
+    }
+  }
+
+  /**
+   * Requires that the replicas that respond now are a majority of both the current and the new
+   * members.
+   */
+  private void requireMajority(
+      List<RaftPeer> current, List<RaftPeer> target, Optional<String> joiner) throws IOException {
+    var responding = new ArrayList<RaftPeerId>();
+    joiner.map(RaftPeerId::valueOf).ifPresent(responding::add);
+    // Most members respond at once; a busy one is waited for only if it is needed.
+    for (var deadline : List.of(Deadline.after(Duration.ZERO), Deadline.after(BUSY_TIMEOUT))) {
+      for (var peer : current) {
+        if (!responding.contains(peer.getId()) && responds(peer, deadline)) {
+          responding.add(peer.getId());
+        }
+      }
+      if (isMajority(responding, current) && isMajority(responding, target)) {
+        return;
+      }
+    }
+    throw new IOException(
+        "only %s respond, which is no majority of %s; the index would stop accepting changes"
+            .formatted(responding, names(isMajority(responding, current) ? target : current)));
+  }
+
+  private static boolean isMajority(List<RaftPeerId> some, List<RaftPeer> group) {
+    return group.stream().map(RaftPeer::getId).filter(some::contains).count() > group.size() / 2;
+  }
+
+  private boolean responds(RaftPeer peer, Deadline deadline) {
+    try {
+      var _ = info(peer, deadline);
+      return true;
+    } catch (IOException offline) {
+      return false;
+    }
+  }
+
+  private GroupInfoReply leaderInfo(Duration timeout) throws IOException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    IOException failure = new IOException("no replica is known");
+    while (true) {
+      for (var peer : candidates()) {
+        try {
+          var info = info(peer);
+          var role = info.getRoleInfoProto();
+          if (role.hasLeaderInfo()) {
+            return remember(info);
+          }
+          // The name is empty during an election.
+          var leader = role.getFollowerInfo().getLeaderInfo().getId();
+          if (!leader.getId().isEmpty()) {
+            var found =
+                info(
+                    RaftPeer.newBuilder()
+                        .setId(leader.getId())
+                        .setAddress(leader.getAddress())
+                        .build());
+            if (found.getRoleInfoProto().hasLeaderInfo()) {
+              return remember(found);
+            }
+          }
+          failure = new IOException("replica " + peer.getId() + " knows no leader");
+        } catch (IOException e) {
+          failure = e;
+        }
+      }
+      if (System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "found no leader of the index: " + Failures.describe(failure), failure);
+      }
+      pause("interrupted while searching for the leader");
+    }
+  }
+
+  private GroupInfoReply remember(GroupInfoReply ofLeader) {
+    // The leader is asked first next time, so that a silent follower delays nothing.
+    lastSeen =
+        ofLeader.getGroup().getPeers().stream()
+            .sorted(Comparator.comparing(peer -> !peer.getId().equals(ofLeader.getServerId())))
+            .toList();
+    // So each of them can be queried by its id.
+    ratis().getClientRpc().addRaftPeers(lastSeen);
+    return ofLeader;
+  }
+
+  private List<RaftPeer> candidates() {
+    // Peers are equal if their ids are.
+    var all = new LinkedHashSet<>(lastSeen);
+    configured.peers().forEach(peer -> all.add(IndexGroup.raftPeer(peer)));
+    all.addAll(client.servers());
+    return List.copyOf(all);
+  }
+
+  /** Returns the members when a leader was last found. */
+  List<RaftPeer> lastSeen() {
+    return lastSeen;
+  }
+
+  /** Queries a replica until it responds, but only once if its address refuses connections. */
+  private GroupInfoReply info(RaftPeer peer, Deadline deadline) throws IOException {
+    while (true) {
+      try {
+        return info(peer);
+      } catch (IOException failure) {
+        // A server starts its replica of a partition when it is invited.
+        boolean isJoining =
+            Failures.describe(failure).contains(configured.raftId() + " not found")
+                || Failures.describe(failure).contains("is uninitialized");
+        if (!(isTimeout(failure) || isJoining) || deadline.left().isZero()) {
+          throw failure;
+        }
+      }
+      pause("interrupted while waiting for a replica of the index");
+    }
+  }
+
+  private GroupInfoReply info(RaftPeer peer) throws IOException {
+    ratis().getClientRpc().addRaftPeers(List.of(peer));
+    GroupInfoReply reply;
+    try {
+      reply = ratis().getGroupManagementApi(peer.getId()).info(configured.raftId());
+      reconnects.remove(peer.getId());
+    } catch (IOException | RuntimeException e) {
+      // Ratis does not wrap gRPC's own failures here.
+      reconnectIfBroken(peer.getId(), e);
+      throw new IOException(
+          "replica " + peer.getId() + " at " + peer.getAddress() + ": " + Failures.describe(e), e);
+    }
+    if (!reply.isSuccess()) {
+      throw new IOException("replica " + peer.getId() + " refused: " + failure(reply));
+    }
+    return reply;
+  }
+
+  /** Lets the next call reconnect at once, unless the handshake may only be slow. */
+  private void reconnectIfBroken(RaftPeerId id, Exception failure) {
+    var due =
+        reconnects.computeIfAbsent(id, _ -> Deadline.after(ReplicaConnection.CONNECT_TIMEOUT));
+    if (!isTimeout(failure) || due.left().isZero()) {
+      reconnects.remove(id);
+      ratis().getClientRpc().handleException(id, failure, true);
+    }
+  }
+
+  private static boolean isTimeout(Exception failure) {
+    return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
+  }
+
+  public LeaderClient client() {
+    return client;
+  }
+
+  private RaftClient ratis() {
+    return client.ratisClient();
+  }
+
+  private static String failure(RaftClientReply reply) {
+    return reply.getException() == null
+        ? "no reason given"
+        : Failures.describe(reply.getException());
+  }
+
+  private static List<String> names(Collection<RaftPeer> peers) {
+    return peers.stream().map(peer -> peer.getId().toString()).sorted().toList();
+  }
+
+  @Override
+  public void close() throws IOException {
+    client.close();
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * Sends requests to one Raft group of the index: batches commands and queries, finds the leader,
+ * and retries. Start at {@link ninebark.metadata.raft.client.RemoteIndex}. A process with a replica
+ * of its own uses the same batchers and checks.
+ *
+ * <p>Two checks precede each command. {@code FreeSpaceGuard} refuses it if the drives of the index
+ * are nearly full. {@code FeatureLevelGate} refuses it if it is too new during an upgrade, and
+ * decides when an upgrade finishes by itself.
+ *
+ * <p>{@code IndexMembers} adds and removes voters. How many machines vote, and which, is decided in
+ * {@code deploy.membership}.
+ */
+package ninebark.metadata.raft.client;

@@ -1,0 +1,121 @@
+package ninebark.metadata.raft.revert;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
+import ninebark.metadata.raft.storage.LogHistory.Commit;
+import ninebark.metadata.rows.DamagedRowException;
+import ninebark.metadata.rows.RecordRow;
+import ninebark.storagenode.record.RecordCodec;
+
+/**
+ * Stores what a replica knows to be committed, which Ratis forgets at each start.
+ *
+ * <p>The file is overwritten in place with each entry, and synced later. So it survives the end of
+ * the process, and a power failure leaves an older version, which is still true. A damaged block
+ * counts as empty for the same reason: knowing less raises no alarm.
+ *
+ * <pre>
+ * committed   two blocks of 4096 bytes, with a {@link Commit} and with {@link Progress}
+ * block       length (4), then the record as a {@link RecordRow}, with its version and checksum
+ * </pre>
+ *
+ * <p>Threads: safe. It uses no channel, because an interrupt would close that.
+ */
+public final class CommitFile implements AutoCloseable {
+  private static final int BLOCK_BYTES = 4096;
+  private static final byte[] KEY = "ninebark-committed".getBytes(StandardCharsets.US_ASCII);
+  private static final RecordRow<Commit> COMMIT =
+      new RecordRow<>("commit", 'c', RecordCodec.of(Commit.class));
+  private static final RecordRow<Progress> PROGRESS =
+      new RecordRow<>("progress", 'p', RecordCodec.of(Progress.class));
+
+  /**
+   * @param commitIndexes the highest commit index that each member has reported, by its id
+   * @param isReverted true from the discovery that this replica lost entries until it has caught up
+   */
+  record Progress(Map<String, Long> commitIndexes, boolean isReverted) {}
+
+  private final RandomAccessFile file;
+  private final AtomicBoolean isChanged = new AtomicBoolean();
+  private volatile Optional<Commit> commit;
+  private volatile Progress progress;
+
+  CommitFile(Path replica) throws IOException {
+    commit = read(replica);
+    progress = read(replica, 1, PROGRESS).orElse(new Progress(Map.of(), false));
+    file = new RandomAccessFile(path(replica).toFile(), "rw");
+  }
+
+  public static Path path(Path replica) {
+    return replica.resolve("committed");
+  }
+
+  /** Returns the last commit of a replica, which need not run. */
+  public static Optional<Commit> read(Path replica) throws IOException {
+    return read(replica, 0, COMMIT);
+  }
+
+  private static <T> Optional<T> read(Path replica, int block, RecordRow<T> format)
+      throws IOException {
+    try {
+      var bytes = ByteBuffer.wrap(Files.readAllBytes(path(replica)));
+      var row = new byte[Math.clamp(bytes.getInt(block * BLOCK_BYTES), 0, BLOCK_BYTES)];
+      bytes.get(block * BLOCK_BYTES + Integer.BYTES, row);
+      return Optional.of(format.decode(KEY, row));
+    } catch (NoSuchFileException | IndexOutOfBoundsException | DamagedRowException _) {
+      return Optional.empty();
+    }
+  }
+
+  Optional<Commit> commit() {
+    return commit;
+  }
+
+  Progress progress() {
+    return progress;
+  }
+
+  /** Saves a commit, unless a start only replays it. */
+  synchronized void advance(Commit next) throws IOException {
+    if (next.entry().index() > commit.map(last -> last.entry().index()).orElse(-1L)) {
+      write(0, COMMIT.encode(KEY, next));
+      commit = Optional.of(next);
+    }
+  }
+
+  synchronized void update(UnaryOperator<Progress> change) throws IOException {
+    var next = change.apply(progress);
+    if (!next.equals(progress)) {
+      progress = next;
+      write(1, PROGRESS.encode(KEY, next));
+    }
+  }
+
+  private void write(int block, byte[] row) throws IOException {
+    file.seek((long) block * BLOCK_BYTES);
+    file.write(ByteBuffer.allocate(Integer.BYTES + row.length).putInt(row.length).put(row).array());
+    isChanged.set(true);
+  }
+
+  void sync() throws IOException {
+    if (isChanged.getAndSet(false)) {
+      file.getFD().sync();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (file) {
+      sync();
+    }
+  }
+}

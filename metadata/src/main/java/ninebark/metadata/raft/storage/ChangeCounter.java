@@ -1,0 +1,52 @@
+package ninebark.metadata.raft.storage;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import ninebark.metadata.Command;
+import ninebark.metadata.Report;
+import ninebark.metadata.rows.Family;
+import ninebark.metadata.state.Draft;
+
+/**
+ * Counts the applied commands whose effect a recovery from an older snapshot would miss. The
+ * housekeeping of workers does not count, because they do it again after a recovery.
+ *
+ * <p>Threads: one counts; any may read.
+ */
+public final class ChangeCounter {
+  /** The start differs from that of any replica which this process has opened before. */
+  private final AtomicLong count = new AtomicLong(System.nanoTime());
+
+  /** Counts the commands of an entry, once its changes are written. */
+  public void add(List<Command<?>> commands, Draft changes) {
+    int added = 0;
+    for (var command : commands) {
+      added += isHousekeeping(command) ? 0 : 1;
+    }
+    // Deleted parts count as referenced until garbage collection has removed their rows.
+    count.addAndGet(added == 0 && changes.isChanged(Family.PARTS) ? 1 : added);
+  }
+
+  public long get() {
+    return count.get();
+  }
+
+  private static boolean isHousekeeping(Command<?> command) {
+    return command instanceof Command.RaiseGcWatermark
+        || command instanceof Command.RedateStripes
+        || command instanceof Command.RecordTime
+        || command instanceof Command.RemoveGarbage
+        || command instanceof Command.ForgetCompletedUploads
+        || command instanceof Command.ForgetTombstones
+        || command instanceof Command.SaveLifecycleProgress
+        || (command instanceof Command.SaveReport(var report) && isProgress(report))
+        || (command instanceof Command.ChangeReports(var _, var changes)
+            && changes.stream().allMatch(ChangeCounter::isProgress))
+        || command instanceof Command.SaveReencoding
+        || command instanceof Command.RemoveQueuedVersions;
+  }
+
+  private static boolean isProgress(Report report) {
+    return report.name().startsWith(Report.PROGRESS);
+  }
+}
