@@ -3,9 +3,9 @@ package ninebark.deploy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
+import ninebark.storagenode.failure.ConfigException;
 import picocli.CommandLine.Option;
 
 /**

@@ -10,13 +10,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.disk.Addition;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.Planning;
-import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.trust.ProcessRole;
 
 /** Plans a join before anything is changed, and refuses it if it would harm the store unasked. */
@@ -37,7 +37,7 @@ public record JoinReview(Planning planning, Supplier<ClusterMap> map) implements
   public String check(
       Machine inviter, Machines next, Machine joining, List<Drive> drives, Set<Loss> accepted)
       throws IOException {
-    if (drives.isEmpty() || !joining.has(ProcessRole.STORAGE) || !planning.planner().mayReshape()) {
+    if (drives.isEmpty() || !joining.has(ProcessRole.STORAGE)) {
       return "";
     }
     var config = planning.config();

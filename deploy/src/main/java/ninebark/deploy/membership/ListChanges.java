@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.metadata.SplitLimits;
@@ -15,6 +14,7 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Verification;
 import ninebark.storagenode.trust.ProcessRole;
@@ -159,7 +159,6 @@ public record ListChanges(
     var changed = MemberMap.follow(map, member.machines().with(machine.removed()), List.of());
     // If its data has found other places, the removal itself takes nothing away.
     if (changed.isEmpty()
-        || !planner.mayReshape()
         || changes.disksOf(machine).stream().allMatch(disk -> map.groupsUsing(disk).isEmpty())) {
       return Optional.empty();
     }

@@ -8,13 +8,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.disk.Addition;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterMapUpdate;
 import ninebark.deploy.setup.plan.ClusterPlan;
-import ninebark.deploy.setup.plan.DeviceClasses;
 import ninebark.deploy.setup.plan.Planning;
-import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
 import ninebark.metadata.Query;
@@ -23,6 +20,9 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.trust.PeerLimits;
 import ninebark.storagenode.wire.StorageNodes;
 import org.slf4j.Logger;
@@ -166,7 +166,7 @@ public record MapChanges(
             .map(
                 disk -> disk.onNode(machine.name(), machine.az()).withDeviceClass(Optional.empty()))
             .toList(),
-        config);
+        config.planner());
   }
 
   Set<DiskId> disksOf(Machine machine) {

@@ -8,13 +8,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.status.MemberStatus;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.storagenode.Deadline;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.background.BackgroundLoop;
 import ninebark.storagenode.background.Cost;
 import ninebark.storagenode.background.Worker;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.Relocation;
 import ninebark.storagenode.trust.ProcessRole;
 

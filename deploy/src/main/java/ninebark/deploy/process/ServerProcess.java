@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import ninebark.deploy.admin.diagnose.RecentLog;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.Declarations;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
@@ -20,6 +19,7 @@ import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.time.ProcessClock;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.trust.ProcessRole;
 
 /** A running server. Its roles are known only once it has read or received its membership. */

@@ -61,13 +61,11 @@ import ninebark.deploy.membership.Machines;
 import ninebark.deploy.membership.MapChanges;
 import ninebark.deploy.membership.MapUpkeep;
 import ninebark.deploy.membership.Member;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.KeyServiceMonitor;
 import ninebark.deploy.setup.credentials.MetricsToken;
 import ninebark.deploy.setup.plan.DiskFolders;
 import ninebark.deploy.setup.plan.Planning;
-import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.gateway.Gateway;
 import ninebark.gateway.SelfRequest;
 import ninebark.gateway.access.Account;
@@ -93,6 +91,8 @@ import ninebark.metadata.quota.QuotaMonitor;
 import ninebark.metadata.raft.client.IndexMembers;
 import ninebark.metadata.raft.replica.SelfRepairingIndex;
 import ninebark.storagenode.background.Cost;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.planner.StorePlanner;
 
 /**
  * The last part of a {@link Store}: monitors, status, and the admin listener with its endpoints.

@@ -8,10 +8,10 @@ import ninebark.deploy.membership.Joining;
 import ninebark.deploy.membership.LastMember;
 import ninebark.deploy.membership.Member;
 import ninebark.deploy.membership.MemberServer;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.DataFolder;
 import ninebark.deploy.setup.plan.DiskFolders;
+import ninebark.storagenode.failure.ConfigException;
 
 /**
  * The data folder of a process, and its place in a cluster. Both are known before any other part.

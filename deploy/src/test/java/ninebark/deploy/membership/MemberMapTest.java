@@ -12,11 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
 import ninebark.deploy.setup.plan.DiskFolders;
-import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.fixture.MemoryIndex;
 import ninebark.storagenode.ClusterMap;
@@ -25,9 +23,11 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.ClusterMapChange;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.trust.ProcessRole;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class MemberMapTest {
     var disks = ClusterPlan.imaginaryDisks(DiskFolders.layout(CONFIG));
     var single = ClusterPlan.first(new UUID(1, 1), disks, CONFIG);
     map =
-        new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER)
+        new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER)
             .plan(ClusterPlan.ofFirstMember(single, CONFIG, "a", "a"));
   }
 
@@ -69,8 +69,8 @@ class MemberMapTest {
             .toList();
     var added = MemberMap.follow(map, machines, disks).orElseThrow();
     assertThat(ClusterMapChange.refusal(map, added)).isEmpty();
-    map = new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER).plan(added);
-    assertThat(new StorePlanner(CONFIG, StorePlanner.Kind.CLUSTER).plan(map))
+    map = new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(added);
+    assertThat(new StorePlanner(CONFIG.planner(), StorePlanner.Kind.CLUSTER).plan(map))
         .as("a restart changes nothing")
         .isEqualTo(map);
   }

@@ -14,16 +14,16 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ninebark.deploy.process.SimulatedGateway;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.plan.StorePlanner;
 import ninebark.erasure.Scheme;
 import ninebark.metadata.Command;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.SimulatedFiles;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.shard.SimulatedNodeDisk;
 
 /** The machines of one cluster, and what survives their processes. */
@@ -148,7 +148,7 @@ final class Site {
               Optional.of(Scheme.rs(1 + random.nextInt(2), 2))
                   .filter(_ -> shape == Shape.NARROW_CODE));
       firstMap =
-          new StorePlanner(config, StorePlanner.Kind.CLUSTER)
+          new StorePlanner(config.planner(), StorePlanner.Kind.CLUSTER)
               .plan(new ClusterMap(cluster, 0, disks, List.of()));
     } catch (ConfigException refused) {
       throw new IllegalStateException(refused);

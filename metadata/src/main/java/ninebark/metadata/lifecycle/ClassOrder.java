@@ -2,6 +2,7 @@ package ninebark.metadata.lifecycle;
 
 import java.util.List;
 import java.util.Set;
+import ninebark.storagenode.planner.StorageClassConfig;
 
 /**
  * The storage classes that lifecycle rules can use. Among S3's colder classes, versions only move
@@ -18,7 +19,7 @@ public record ClassOrder(Set<String> available) {
   public static final ClassOrder NONE = new ClassOrder(Set.of());
 
   /** The class of objects that are stored without naming one. */
-  public static final String STANDARD = "STANDARD";
+  public static final String STANDARD = StorageClassConfig.STANDARD;
 
   private static final List<String> DESCENDING_COST =
       List.of(

@@ -29,12 +29,12 @@ import ninebark.deploy.membership.ClusterIdentity;
 import ninebark.deploy.membership.JoinOptions;
 import ninebark.deploy.membership.Machine;
 import ninebark.deploy.membership.Membership;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.HostPort;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.gateway.client.AdminConnection;
 import ninebark.storagenode.Deadline;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.trust.ProcessRole;
 

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.plan.DeviceClasses;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -38,7 +38,7 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
           new DiskLocation(new DiskId(new UUID(-1, disks.size())), node, node, az, weight)
               .withDrive(drive));
     }
-    return DeviceClasses.label(disks, config);
+    return DeviceClasses.label(disks, config.planner());
   }
 
   /**
@@ -49,7 +49,7 @@ public record Addition(ChangePreview preview, long movedBytes, Optional<String> 
     var planner = planning.planner();
     var stored = planning.stored();
     var next = planner.plan(now, changed);
-    var preview = ChangePreview.of(planner, now, next, stored);
+    var preview = ChangePreview.of(planning, now, next, stored);
     var weights =
         next.remainingDisks().stream()
             .collect(

@@ -4,10 +4,10 @@ import java.util.Optional;
 import ninebark.deploy.admin.durability.PlannedDurability;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
-import ninebark.deploy.setup.plan.GroupBytes;
-import ninebark.deploy.setup.plan.StorePlanner;
-import ninebark.deploy.setup.plan.StoreShape;
+import ninebark.deploy.setup.plan.Planning;
 import ninebark.storagenode.ClusterMap;
+import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.StoreShape;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -29,8 +29,7 @@ public record ChangePreview(
    */
   public record Side(long usableBytes, String codes, String nines) {
     static Optional<Side> of(StoreShape shape, NinebarkConfig config) {
-      return shape
-          .asNewStore()
+      return ClusterPlan.Standard.of(shape)
           .map(
               store ->
                   new Side(
@@ -46,12 +45,13 @@ public record ChangePreview(
   }
 
   public static ChangePreview of(
-      StorePlanner planner, ClusterMap now, ClusterMap next, GroupBytes stored) {
+      Planning planning, ClusterMap now, ClusterMap next, GroupBytes stored) {
+    var planner = planning.planner();
     var before = planner.shape(now);
     var after = planner.shape(next);
     return new ChangePreview(
-        Side.of(before, planner.config()),
-        Side.of(after, planner.config()),
+        Side.of(before, planning.config()),
+        Side.of(after, planning.config()),
         after.reencodedBytes(stored),
         after.lostProtection(before));
   }

@@ -15,7 +15,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.plan.JoiningDisks;
 import ninebark.deploy.setup.plan.Planning;
 import ninebark.gateway.services.admin.AdminAction;
@@ -32,6 +31,7 @@ import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.Disks;
 import ninebark.storagenode.PlacementGroup;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
@@ -352,7 +352,7 @@ public record DiskEndpoints(
     return switch (planner.drain(now, ids, stored, true)) {
       case Relocation.Result.Refused(var reason) -> Response.error(409, reason);
       case Relocation.Result.Planned(var next) ->
-          forecast(ids, ChangePreview.of(planner, now, next, stored));
+          forecast(ids, ChangePreview.of(planning, now, next, stored));
     };
   }
 

@@ -1,9 +1,9 @@
 package ninebark.deploy.admin.durability;
 
-import ninebark.deploy.setup.plan.MissingTime;
 import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.Figures;
 import ninebark.erasure.durability.FirstYear;
+import ninebark.storagenode.planner.MissingTime;
 
 /** Writes the steps from the data on a drive to the nines of a storage class. */
 final class ClaimArithmetic {

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import ninebark.deploy.admin.status.ShareReport;
-import ninebark.deploy.setup.plan.MissingTime;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.Assumptions;
 import ninebark.erasure.durability.AzLoss;
@@ -23,6 +22,7 @@ import ninebark.erasure.durability.RepairTime;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.FailureDomains.PhysicalDrive;
 import ninebark.storagenode.placement.StripeSpread;
+import ninebark.storagenode.planner.MissingTime;
 
 /**
  * Calculates the losses of whatever is stored on the drives of the {@link FailureDomains}. Pure.

@@ -11,8 +11,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.DurabilityConfig;
-import ninebark.deploy.setup.plan.SchemeChoice;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.FirstYear;
 import ninebark.erasure.durability.Nines;
@@ -23,6 +21,8 @@ import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Placement;
 import ninebark.storagenode.placement.StripeSpread;
+import ninebark.storagenode.planner.DurabilityConfig;
+import ninebark.storagenode.planner.SchemeChoice;
 import ninebark.storagenode.units.Amounts;
 
 /** Finds the cheapest change with which a storage class reaches its goal of durability. Pure. */

@@ -13,10 +13,6 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ninebark.deploy.admin.status.ShareReport;
-import ninebark.deploy.setup.config.DurabilityConfig;
-import ninebark.deploy.setup.plan.MissingTime;
-import ninebark.deploy.setup.plan.RebuildRate;
-import ninebark.deploy.setup.plan.SchemeChoice;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.AzLayout;
 import ninebark.erasure.durability.AzLoss;
@@ -40,6 +36,10 @@ import ninebark.storagenode.PlacementGroup;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.placement.StripeSpread;
 import ninebark.storagenode.placement.Verification;
+import ninebark.storagenode.planner.DurabilityConfig;
+import ninebark.storagenode.planner.MissingTime;
+import ninebark.storagenode.planner.RebuildRate;
+import ninebark.storagenode.planner.SchemeChoice;
 
 /**
  * Calculates the durability of each storage class from the failure statistics of the cluster. They

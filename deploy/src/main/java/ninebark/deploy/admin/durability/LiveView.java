@@ -15,12 +15,12 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.deploy.setup.text.Table;
 import ninebark.erasure.durability.JulianYear;
 import ninebark.erasure.durability.Nines;
 import ninebark.erasure.durability.Redundancy;
 import ninebark.scrubber.journal.FailureStatistics;
+import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.units.Amounts;
 
 /**

@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
-import ninebark.deploy.setup.plan.MissingTime;
 import ninebark.erasure.durability.Nines;
 import ninebark.scrubber.journal.FailureStatistics;
 import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.FailureDomains;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.planner.MissingTime;
 
 /**
  * The durability that a planned store would report while it is healthy, its background work is on

@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Function;
-import ninebark.deploy.setup.plan.MissingTime;
-import ninebark.deploy.setup.plan.RebuildRate;
 import ninebark.erasure.Scheme;
 import ninebark.scrubber.journal.MeasuredRebuild;
 import ninebark.storagenode.ClusterMap;
@@ -18,6 +16,8 @@ import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskStatus;
 import ninebark.storagenode.StripeKind;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.planner.MissingTime;
+import ninebark.storagenode.planner.RebuildRate;
 
 /**
  * The facts from which the time of a rebuild follows. Pure.

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.metadata.AccessHistory;
 import ninebark.metadata.AccessTier;
@@ -24,6 +23,7 @@ import ninebark.metadata.Query;
 import ninebark.metadata.pack.VersionExtents;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.Extent;
+import ninebark.storagenode.planner.StorageClassConfig;
 import ninebark.storagenode.stripe.StoredSize;
 
 /**

@@ -8,11 +8,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.DoubleStream;
 import ninebark.deploy.admin.durability.PlannedDurability;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.plan.ClusterPlan;
-import ninebark.deploy.setup.plan.MissingTime;
-import ninebark.deploy.setup.plan.RebuildRate;
 import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.lifecycle.garbage.GarbageCollector;
 import ninebark.lifecycle.pack.PackCompactor;
@@ -22,8 +19,11 @@ import ninebark.scrubber.check.ConsistencyChecker;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.planner.MissingTime;
+import ninebark.storagenode.planner.RebuildRate;
 
 /**
  * The calculation of an installation: its codes, space, memory, background work and durability. The

@@ -21,6 +21,9 @@ import ninebark.scrubber.repair.RepairConfig;
 import ninebark.scrubber.scrub.ScrubConfig;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.DeviceClass;
+import ninebark.storagenode.planner.DurabilityConfig;
+import ninebark.storagenode.planner.PlannerConfig;
+import ninebark.storagenode.planner.StorageClassConfig;
 import ninebark.storagenode.shard.ShardStoreConfig;
 import ninebark.storagenode.stripe.StripeConfig;
 import ninebark.storagenode.units.Amounts;
@@ -241,6 +244,17 @@ public record NinebarkConfig(
       throw new IllegalArgumentException(
           "prices." + label + ": found " + price + ", expected 0 or more");
     }
+  }
+
+  /** Returns the settings on which the choice of codes depends. */
+  public PlannerConfig planner() {
+    return new PlannerConfig(
+        classes,
+        durability,
+        deviceClasses,
+        disk.capacityBytes().orElse(Long.MAX_VALUE),
+        repair.grace(),
+        Map.of(DeviceClass.FLASH, scrub.flashInterval(), DeviceClass.HDD, scrub.hddInterval()));
   }
 
   /** Returns this configuration with other goals and assumptions of durability. */

@@ -2,6 +2,7 @@ package ninebark.deploy.setup.config;
 
 import java.util.List;
 import java.util.Map;
+import ninebark.storagenode.failure.ConfigException;
 
 /**
  * The defaults of a server, which depend on where it runs. A configuration file, variables and

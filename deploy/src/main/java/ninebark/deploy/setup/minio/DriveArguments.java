@@ -7,7 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import ninebark.deploy.setup.config.ConfigException;
+import ninebark.storagenode.failure.ConfigException;
 
 /**
  * The folders that a command line names as MinIO's does: one by one, or by patterns such as {@code

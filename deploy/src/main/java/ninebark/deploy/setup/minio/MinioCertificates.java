@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.gateway.http.ServerCertificates.PemFiles;
+import ninebark.storagenode.failure.ConfigException;
 
 /** Certificates in the folder that MinIO's option {@code --certs-dir} names. */
 public final class MinioCertificates {

@@ -16,12 +16,12 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.RootCredentials;
 import ninebark.deploy.setup.credentials.RootKey;
 import ninebark.gateway.protocol.request.HostName;
+import ninebark.storagenode.failure.ConfigException;
 
 /**
  * The variables with which MinIO is configured, translated for one start of the server. No message

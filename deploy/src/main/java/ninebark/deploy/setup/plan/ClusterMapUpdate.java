@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.CurrentClusterMap;
 import ninebark.metadata.Index;
@@ -13,7 +12,10 @@ import ninebark.metadata.Query;
 import ninebark.metadata.Reply;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.planner.StorePlanner;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +49,7 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
     return wanted;
   }
 
-  private boolean hasEarlierCodes(ClusterMap map) throws IOException {
+  private boolean hasEarlierCodes(ClusterMap map) {
     var used = planning().planner().shape(map).schemes();
     return map.activeGroups().stream().anyMatch(group -> !used.contains(group.scheme()));
   }
@@ -74,7 +76,7 @@ public record ClusterMapUpdate(Index index, NinebarkConfig config, DataFolder da
     }
     LOG.info("{} disks join the cluster map: {}", joining.size(), joining);
 
-    var labelled = DeviceClasses.label(joining, config);
+    var labelled = DeviceClasses.label(joining, config.planner());
     boolean retires = !config.disks().isEmpty() && FirstFolder.getsDrives(data, current, joining);
     if (retires) {
       prepareRetirement(current, labelled);

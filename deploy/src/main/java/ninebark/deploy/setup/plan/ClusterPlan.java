@@ -11,7 +11,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.config.TopologyConfig;
 import ninebark.erasure.Scheme;
@@ -22,7 +21,12 @@ import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.placement.FaultTolerance;
+import ninebark.storagenode.planner.ClassPlanner;
+import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.planner.StorePlanner;
+import ninebark.storagenode.planner.StoreShape;
 import ninebark.storagenode.shard.LocalDisks;
 import ninebark.storagenode.units.Amounts;
 
@@ -57,25 +61,31 @@ public final class ClusterPlan {
   /** Returns the first map of a single server. */
   public static ClusterMap first(UUID cluster, List<DiskLocation> disks, NinebarkConfig config)
       throws ConfigException {
-    return new StorePlanner(config, StorePlanner.Kind.SERVER).first(cluster, disks);
+    return new StorePlanner(config.planner(), StorePlanner.Kind.SERVER).first(cluster, disks);
   }
 
   /** Returns the first map of a cluster whose machines have founded it together. */
   public static ClusterMap ofFounders(UUID cluster, List<DiskLocation> disks, NinebarkConfig config)
       throws ConfigException {
-    var classes = new LinkedHashMap<>(config.classes());
-    if (disks.stream().map(DiskLocation::az).distinct().count() == 1) {
-      classes.replaceAll((_, one) -> one.withoutAzDemand());
-    }
-    return new StorePlanner(config.withClasses(classes), StorePlanner.Kind.CLUSTER)
+    boolean isOneAz = disks.stream().map(DiskLocation::az).distinct().count() == 1;
+    return new StorePlanner(
+            config.planner().withoutAzDemand(_ -> isOneAz), StorePlanner.Kind.CLUSTER)
         .first(cluster, disks);
   }
 
   /** The first map of a store that has only the class STANDARD, and that class. */
   public record Standard(ClusterMap map, StorageClasses classes) {
+    /** Returns a new store of a shape; empty if the disks are too few for its codes. */
+    public static Optional<Standard> of(StoreShape shape) {
+      var kinds = shape.standard();
+      var standard = new StorageClass.Available(kinds.upload(), kinds.longTerm(), Optional.empty());
+      var classes = new StorageClasses(Map.of(StorageClasses.STANDARD, standard));
+      return shape.asNewStore().map(map -> new Standard(map, classes));
+    }
+
     /** Returns the bytes of objects that the store holds. */
     public long usableBytes(NinebarkConfig config) {
-      return new ClassPlanner(map, config)
+      return new ClassPlanner(map, config.planner())
           .usableBytes(classes.longTermKinds().get(StorageClasses.STANDARD));
     }
   }
@@ -85,7 +95,8 @@ public final class ClusterPlan {
       List<DiskLocation> disks, NinebarkConfig config, boolean isCluster) throws ConfigException {
     var only = Set.of(StorageClasses.STANDARD);
     var map =
-        new StorePlanner(config, isCluster ? StorePlanner.Kind.CLUSTER : StorePlanner.Kind.SERVER)
+        new StorePlanner(
+                config.planner(), isCluster ? StorePlanner.Kind.CLUSTER : StorePlanner.Kind.SERVER)
             .first(new UUID(0, 0), disks, only);
     return new Standard(map, classes(map, only, config));
   }
@@ -96,7 +107,7 @@ public final class ClusterPlan {
    */
   public static ClusterMap ofFirstMember(
       ClusterMap map, NinebarkConfig config, String node, String az) {
-    var planner = new ClassPlanner(map, config);
+    var planner = new ClassPlanner(map, config.planner());
     Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
     config
         .classes()
@@ -114,22 +125,9 @@ public final class ClusterPlan {
                     chosen, false, false, map.codes().map(ChosenCodes::demands).orElse(""))));
   }
 
-  /**
-   * Returns the configuration in which a class need not survive an AZ if the disks cannot provide
-   * that. Equal machines begin as one, so for them the demand is a goal and no condition.
-   */
+  /** Returns the configuration as {@link ClassPlanner#attainable} limits it. */
   public static NinebarkConfig attainable(ClusterMap map, NinebarkConfig config) {
-    var planner = new ClassPlanner(map, config);
-    var classes = new LinkedHashMap<>(config.classes());
-    classes.replaceAll(
-        (name, one) -> {
-          var kinds = planner.kinds(name);
-          return planner.refusal(one, kinds.upload()).isEmpty()
-                  && planner.refusal(one, kinds.longTerm()).isEmpty()
-              ? one
-              : one.withoutAzDemand();
-        });
-    return config.withClasses(classes);
+    return config.withClasses(new ClassPlanner(map, config.planner()).attainable().classes());
   }
 
   /** Returns the storage classes as the disks of the map can provide them. */
@@ -138,7 +136,7 @@ public final class ClusterPlan {
   }
 
   private static StorageClasses classes(ClusterMap map, Set<String> names, NinebarkConfig config) {
-    var planner = new ClassPlanner(map, config);
+    var planner = new ClassPlanner(map, config.planner());
     var classes = new LinkedHashMap<String, StorageClass>();
     for (var name : names) {
       var storageClass = config.classes().get(name);
@@ -156,13 +154,6 @@ public final class ClusterPlan {
                   () -> new StorageClass.Available(kinds.upload(), kinds.longTerm(), archive)));
     }
     return new StorageClasses(classes);
-  }
-
-  /** Returns the disks of a device class that are not draining; without a class, all of them. */
-  static List<DiskLocation> disksOf(ClusterMap map, Optional<String> deviceClass) {
-    return map.remainingDisks().stream()
-        .filter(location -> deviceClass.isEmpty() || location.deviceClass().equals(deviceClass))
-        .toList();
   }
 
   /**
@@ -209,9 +200,9 @@ public final class ClusterPlan {
     // Uploads to a remote tier use the disks too.
     var used =
         classes.longTermKinds().values().stream()
-            .flatMap(kind -> disksOf(map, kind.deviceClass()).stream())
+            .flatMap(kind -> DeviceClasses.disksOf(map, kind.deviceClass()).stream())
             .collect(Collectors.toSet());
-    disksOf(map, Optional.empty()).stream()
+    DeviceClasses.disksOf(map, Optional.empty()).stream()
         .filter(disk -> !used.contains(disk))
         .flatMap(disk -> disk.deviceClass().stream())
         .distinct()
@@ -221,7 +212,8 @@ public final class ClusterPlan {
                     "No storage class uses %1$s (%2$s); to change that, set 'device-class: %1$s' in a storage class."
                         .formatted(
                             label,
-                            Amounts.count(disksOf(map, Optional.of(label)).size(), "disk"))));
+                            Amounts.count(
+                                DeviceClasses.disksOf(map, Optional.of(label)).size(), "disk"))));
     if (!refused.isEmpty()) {
       sentences.add(
           "Not available with these disks: "
@@ -241,7 +233,8 @@ public final class ClusterPlan {
   private static String description(
       ClusterMap map, StripeKind upload, Scheme longTerm, boolean hasLocalDisks) {
     var later = new StripeKind(longTerm, upload.deviceClass(), upload.compression());
-    int driveCount = map.domains().with(disksOf(map, upload.deviceClass())).drives().size();
+    int driveCount =
+        map.domains().with(DeviceClasses.disksOf(map, upload.deviceClass())).drives().size();
     var among = hasLocalDisks ? " of " + driveCount : " on " + driveCount + " drives";
     return "%s%s%s%s%s."
         .formatted(

@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.deploy.setup.credentials.MetricsToken;
 import ninebark.deploy.setup.credentials.RootKey;
@@ -27,10 +26,12 @@ import ninebark.metadata.folder.IndexFolder;
 import ninebark.metadata.mirror.IndexMirrors;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.Drives;
 import ninebark.storagenode.file.Folders;
 import ninebark.storagenode.file.PlatformFiles;
 import ninebark.storagenode.file.StalledDevices;
+import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.shard.DiskIdentity;
 import ninebark.storagenode.shard.LocalDisks;
 import org.slf4j.Logger;
@@ -546,7 +547,9 @@ public final class DiskFolders {
     }
     if (!isRestored) {
       // The AZs take folders in turn, so each kind of drive is spread evenly over them.
-      fresh.sort(Comparator.comparing(folder -> !DeviceClasses.isFlash(Drives.of(folder), config)));
+      fresh.sort(
+          Comparator.comparing(
+              folder -> !DeviceClasses.isFlash(Drives.of(folder), config.planner())));
     }
     for (var folder : fresh) {
       if (!isRestored && !Drives.of(folder).isMounted()) {

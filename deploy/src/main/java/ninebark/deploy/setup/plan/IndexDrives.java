@@ -10,6 +10,7 @@ import java.util.Optional;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.file.Drives;
+import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.units.Amounts;
 
 /**
@@ -39,7 +40,7 @@ public record IndexDrives(Map<Path, Drive> drives, NinebarkConfig config) {
 
   boolean isMixed() {
     return drives.values().stream()
-            .map(drive -> DeviceClasses.isFlash(drive, config))
+            .map(drive -> DeviceClasses.isFlash(drive, config.planner()))
             .distinct()
             .count()
         > 1;
@@ -47,7 +48,9 @@ public record IndexDrives(Map<Path, Drive> drives, NinebarkConfig config) {
 
   /** Returns true for an SSD beside hard disks that is large enough for the index. */
   public boolean isPreferred(Drive drive) {
-    return isMixed() && DeviceClasses.isFlash(drive, config) && drive.capacityBytes() >= minBytes();
+    return isMixed()
+        && DeviceClasses.isFlash(drive, config.planner())
+        && drive.capacityBytes() >= minBytes();
   }
 
   private long minBytes() {
@@ -84,7 +87,7 @@ public record IndexDrives(Map<Path, Drive> drives, NinebarkConfig config) {
     if (!isMixed()) {
       return "";
     }
-    if (DeviceClasses.isFlash(home, config)) {
+    if (DeviceClasses.isFlash(home, config.planner())) {
       return " on flash";
     }
     if (!DiskFolders.hasDataOnDisk(config)) {

@@ -7,10 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.planner.DeviceClasses;
 import ninebark.storagenode.shard.LocalDisks;
 
 /** Sources of disks that join while the store is used. */
@@ -26,7 +27,7 @@ public final class NewDisks {
       }
       var added = disks.add(map.disks(), az.isEmpty() ? smallestAz(map) : az, UUID::randomUUID);
       try {
-        return DeviceClasses.label(List.of(added), config);
+        return DeviceClasses.label(List.of(added), config.planner());
       } catch (ConfigException ambiguous) {
         throw new IOException(ambiguous.getMessage(), ambiguous);
       }

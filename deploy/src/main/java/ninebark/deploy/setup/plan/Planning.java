@@ -4,24 +4,24 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.metadata.Index;
 import ninebark.metadata.Ledger;
 import ninebark.metadata.Query;
-import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.GroupId;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.planner.GroupBytes;
+import ninebark.storagenode.planner.StorePlanner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the {@link StorePlanner} with the feature level and the amount of data of a real store. */
+/** Runs the {@link StorePlanner} with the configuration and the amount of data of a real store. */
 public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kind) {
   private static final Logger LOG = LoggerFactory.getLogger(Planning.class);
 
-  public StorePlanner planner() throws IOException {
-    return new StorePlanner(
-        config, kind, index.query(new Query.ReadFeatureLevel()) >= ChosenCodes.RESHAPING_LEVEL);
+  public StorePlanner planner() {
+    return new StorePlanner(config.planner(), kind);
   }
 
   /** Reads the totals of the ledger, at a cost that does not depend on the number of objects. */
@@ -48,9 +48,7 @@ public record Planning(Index index, NinebarkConfig config, StorePlanner.Kind kin
       throws IOException, ConfigException {
     var planner = planner();
     var planned = planner.plan(before, changed);
-    if (!planner.mayReshape()
-        || planned.codes().equals(before.codes())
-        || !planned.retiringDisks().isEmpty()) {
+    if (planned.codes().equals(before.codes()) || !planned.retiringDisks().isEmpty()) {
       return planned;
     }
     var shape = planner.shape(planned);

@@ -1,6 +1,6 @@
 /**
- * The plan of a cluster from its configuration: disks, nodes, storage classes and schemes, and the
- * folders where a process keeps its data. Starts no process.
+ * The folders and disks of a process, and the cluster map that follows from them and from its
+ * configuration. The codes are chosen in {@code storagenode.planner}. Starts no process.
  *
  * <p>Start at {@link ninebark.deploy.setup.plan.ClusterPlan}.
  */

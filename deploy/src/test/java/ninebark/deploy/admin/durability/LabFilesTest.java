@@ -14,7 +14,7 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import ninebark.deploy.TopCommands;
 import ninebark.deploy.admin.sizing.PlanCommand;
-import ninebark.deploy.setup.config.DurabilityConfig;
+import ninebark.storagenode.planner.DurabilityConfig;
 import ninebark.storagenode.units.TimeSpan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

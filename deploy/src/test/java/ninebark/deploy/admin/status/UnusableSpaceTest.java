@@ -3,9 +3,9 @@ package ninebark.deploy.admin.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
-import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.plan.PlannedStore;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.fixture.PlannedStore;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.Compression;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.planner.StorageClassConfig;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.deploy.setup.config.ConfigFile;
 import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
@@ -23,7 +22,10 @@ import ninebark.metadata.lifecycle.RemoteClasses;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
+import ninebark.storagenode.fixture.PlannedStore;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.planner.StorePlanner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +84,13 @@ class ClusterPlanTest {
   }
 
   @Test
+  void the_tests_of_the_planner_use_the_default_settings() {
+    var config = NinebarkConfig.DEFAULT;
+    assertThat(PlannedStore.config(config.classes(), config.durability()))
+        .isEqualTo(config.planner());
+  }
+
+  @Test
   void disks_that_are_added_permit_a_better_scheme() throws Exception {
     var disks =
         IntStream.range(0, 14)
@@ -95,7 +104,7 @@ class ClusterPlanTest {
     for (var step : new TreeMap<>(Map.of(8, "RS(5,3)", 14, "RS(10,4)")).entrySet()) {
       var grown = Relocation.add(map, disks.subList(0, step.getKey()));
       map =
-          new StorePlanner(config, StorePlanner.Kind.SERVER)
+          new StorePlanner(config.planner(), StorePlanner.Kind.SERVER)
               .plan(((Relocation.Result.Planned) grown).map());
       assertThat(ClusterPlan.classes(map, config).longTermKinds().get("STANDARD"))
           .hasToString(step.getValue());
@@ -200,7 +209,8 @@ class ClusterPlanTest {
     assertThat(map.groups(ClusterPlan.classes(map, config).kind("STANDARD")))
         .hasSameElementsAs(
             map.groups().stream().filter(group -> group.scheme().equals(Scheme.rs(6, 2))).toList());
-    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
+    assertThat(new StorePlanner(config.planner(), StorePlanner.Kind.SERVER).plan(map))
+        .isEqualTo(map);
   }
 
   @Test
@@ -208,14 +218,14 @@ class ClusterPlanTest {
     var before = ConfigFile.read(write(MEDIA.formatted(flash(3))));
     var map = mapOf(before);
     var after = ConfigFile.read(write(MEDIA.formatted("")));
-    var next = new StorePlanner(after, StorePlanner.Kind.SERVER).plan(map);
+    var next = new StorePlanner(after.planner(), StorePlanner.Kind.SERVER).plan(map);
     assertThat(next.epoch()).isEqualTo(map.epoch() + 1);
     assertThat(next.disks()).allMatch(place -> place.deviceClass().isEmpty());
     assertThat(next.groups()).isEqualTo(map.groups());
     assertThat(refusals(next, after)).containsOnlyKeys("FAST", "CLAY");
     var twice =
         ConfigFile.read(write("device-classes: {flash: [node-1], spinning: [node-1, node-2]}"));
-    assertThatThrownBy(() -> new StorePlanner(twice, StorePlanner.Kind.SERVER).plan(map))
+    assertThatThrownBy(() -> new StorePlanner(twice.planner(), StorePlanner.Kind.SERVER).plan(map))
         .hasMessageContaining("flash and spinning");
   }
 
@@ -239,6 +249,7 @@ class ClusterPlanTest {
   void an_existing_plan_is_not_replaced() throws Exception {
     var config = NinebarkConfig.DEFAULT;
     var map = mapOf(config);
-    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
+    assertThat(new StorePlanner(config.planner(), StorePlanner.Kind.SERVER).plan(map))
+        .isEqualTo(map);
   }
 }

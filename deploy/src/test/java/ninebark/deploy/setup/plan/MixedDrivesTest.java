@@ -21,6 +21,8 @@ import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 import ninebark.storagenode.placement.HandoffDisks;
 import ninebark.storagenode.placement.Relocation;
+import ninebark.storagenode.planner.DeviceClasses;
+import ninebark.storagenode.planner.StorePlanner;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,8 +62,8 @@ class MixedDrivesTest {
   }
 
   private ClusterMap grow(ClusterMap map, int ssds, int hardDisks) throws Exception {
-    var grown = Relocation.add(map, DeviceClasses.label(insert(ssds, hardDisks), config));
-    return new StorePlanner(config, StorePlanner.Kind.SERVER)
+    var grown = Relocation.add(map, DeviceClasses.label(insert(ssds, hardDisks), config.planner()));
+    return new StorePlanner(config.planner(), StorePlanner.Kind.SERVER)
         .plan(((Relocation.Result.Planned) grown).map());
   }
 
@@ -69,7 +71,8 @@ class MixedDrivesTest {
    * Returns the device classes to which a class writes, and checks that a restart changes nothing.
    */
   private String place(ClusterMap map, String name) throws Exception {
-    assertThat(new StorePlanner(config, StorePlanner.Kind.SERVER).plan(map)).isEqualTo(map);
+    assertThat(new StorePlanner(config.planner(), StorePlanner.Kind.SERVER).plan(map))
+        .isEqualTo(map);
     var classes = ClusterPlan.classes(map, config);
     return Stream.of(classes.kind(name), classes.longTermKinds().get(name))
         .flatMap(kind -> map.groups(kind).stream())

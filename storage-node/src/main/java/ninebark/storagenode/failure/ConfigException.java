@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.config;
+package ninebark.storagenode.failure;
 
 import java.util.List;
 

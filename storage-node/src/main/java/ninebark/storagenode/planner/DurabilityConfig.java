@@ -1,9 +1,8 @@
-package ninebark.deploy.setup.config;
+package ninebark.storagenode.planner;
 
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import ninebark.gateway.s3.backend.StorageClasses;
 
 /**
  * Goals and assumptions of the computed durability.
@@ -27,7 +26,7 @@ public record DurabilityConfig(
       new DurabilityConfig(
           1.6,
           Duration.ofDays(1),
-          Map.of(StorageClasses.STANDARD, ELEVEN_NINES),
+          Map.of(StorageClassConfig.STANDARD, ELEVEN_NINES),
           Optional.empty(),
           10);
 
@@ -56,7 +55,7 @@ public record DurabilityConfig(
   /** Returns the goal of a storage class, which is that of STANDARD unless it has its own. */
   public double goal(String storageClass) {
     return goalNines.getOrDefault(
-        storageClass, goalNines.getOrDefault(StorageClasses.STANDARD, ELEVEN_NINES));
+        storageClass, goalNines.getOrDefault(StorageClassConfig.STANDARD, ELEVEN_NINES));
   }
 
   public DurabilityConfig withReplacementTime(Duration other) {

@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.DiskState;
 import ninebark.storagenode.DiskStatus;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.fixture.PlannedStore;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The codes of clusters with hard disks of 20 TB. */
 class ClusterCodesTest {
-  private static final NinebarkConfig DEFAULT = NinebarkConfig.DEFAULT;
+  private static final PlannerConfig DEFAULT = config(DurabilityConfig.DEFAULT);
 
   /** Returns the disks of an AZ, with up to twelve in each node. */
   private static List<DiskLocation> az(int az, int diskCount) {
@@ -51,14 +51,22 @@ class ClusterCodesTest {
     return new ClusterMap(new UUID(1, 1), 0, disks, List.of());
   }
 
-  private static NinebarkConfig withSpare(boolean isWanted) {
-    return DEFAULT.withDurability(DEFAULT.durability().withSurvivesAzAndDisk(isWanted));
+  private static PlannerConfig config(DurabilityConfig durability) {
+    return PlannedStore.config(StorageClassConfig.DEFAULTS, durability);
   }
 
-  private static String codes(ClusterMap map, NinebarkConfig config) {
-    var classes = ClusterPlan.classes(map, config);
-    assertThat(classes.byName().keySet()).allMatch(name -> classes.refusal(name).isEmpty());
-    return classes.kind("STANDARD") + " " + classes.longTermKinds().get("STANDARD");
+  private static PlannerConfig withSpare(boolean isWanted) {
+    return config(DEFAULT.durability().withSurvivesAzAndDisk(isWanted));
+  }
+
+  private static String codes(ClusterMap map, PlannerConfig config) {
+    var planner = new ClassPlanner(map, config);
+    assertThat(config.classes())
+        .allSatisfy(
+            (name, one) ->
+                assertThat(planner.refusal(one, planner.kinds(name).upload())).isEmpty());
+    var standard = planner.kinds("STANDARD");
+    return standard.upload() + " " + standard.longTerm();
   }
 
   @ParameterizedTest
@@ -103,7 +111,7 @@ class ClusterCodesTest {
                         disk.withDrive(
                             new Drive("", "", "", "" + disk.disk(), DeviceClass.HDD, 4L << 40)))
                 .toList());
-    var slow = DEFAULT.withDurability(DEFAULT.durability().withLinkGbitPerSecond(0.5));
+    var slow = config(DEFAULT.durability().withLinkGbitPerSecond(0.5));
 
     assertThat(codes(new StorePlanner(DEFAULT, StorePlanner.Kind.CLUSTER).plan(map), DEFAULT))
         .isEqualTo("RS(6,2) RS(10,4)");
@@ -114,10 +122,8 @@ class ClusterCodesTest {
   @Test
   void an_upgraded_cluster_keeps_its_codes_until_the_configuration_asks_for_a_spare_shard()
       throws ConfigException {
-    var old = new StorePlanner(DEFAULT, StorePlanner.Kind.SERVER, false).plan(withoutGroups(3, 8));
-    assertThat(new StorePlanner(withSpare(true), StorePlanner.Kind.SERVER, false).plan(old))
-        .as("at feature level 1")
-        .isSameAs(old);
+    var old =
+        new StorePlanner(withSpare(false), StorePlanner.Kind.CLUSTER).plan(withoutGroups(3, 8));
 
     var upgraded = new StorePlanner(DEFAULT, StorePlanner.Kind.CONVERTED_CLUSTER).plan(old);
     assertThat(codes(upgraded, DEFAULT))

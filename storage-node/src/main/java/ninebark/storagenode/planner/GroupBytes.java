@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.util.Map;
 import java.util.stream.Stream;
@@ -11,8 +11,8 @@ import ninebark.storagenode.PlacementGroup;
  * @param isKnown false while the ledger is being built
  */
 public record GroupBytes(Map<GroupId, Long> byGroup, boolean isKnown) {
-  static final GroupBytes UNKNOWN = new GroupBytes(Map.of(), false);
-  static final GroupBytes NONE = new GroupBytes(Map.of(), true);
+  public static final GroupBytes UNKNOWN = new GroupBytes(Map.of(), false);
+  public static final GroupBytes NONE = new GroupBytes(Map.of(), true);
 
   public long in(Stream<PlacementGroup> groups) {
     return groups.mapToLong(group -> byGroup.getOrDefault(group.id(), 0L)).sum();

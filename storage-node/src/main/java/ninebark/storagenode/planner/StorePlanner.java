@@ -1,9 +1,8 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,15 +11,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
-import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.failure.Failures;
 import ninebark.storagenode.placement.Capacity;
 import ninebark.storagenode.placement.Relocation;
@@ -34,11 +31,8 @@ import ninebark.storagenode.placement.Relocation;
  * codes that no class uses any more, and the groups of those codes are removed when they are empty.
  *
  * <p>Invariant: planning a planned map again returns the same map.
- *
- * @param mayReshape false while the previous release may run, which would choose other codes. The
- *     sizes of drives are ignored then, and a drain changes no code
  */
-public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape) {
+public record StorePlanner(PlannerConfig config, Kind kind) {
   /** With so many AZs, neither RS(6,2) nor RS(10,4) survives the loss of one. */
   private static final int THREE_AZS = 3;
 
@@ -52,10 +46,6 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
     CONVERTED_CLUSTER
   }
 
-  public StorePlanner(NinebarkConfig config, Kind kind) {
-    this(config, kind, true);
-  }
-
   /**
    * Returns the first map of a store. A class that the disks cannot provide gets no groups.
    *
@@ -65,7 +55,8 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
     return first(cluster, disks, config.classes().keySet());
   }
 
-  ClusterMap first(UUID cluster, List<DiskLocation> disks, Set<String> classes)
+  /** Returns the first map of a store that has only some of the configured classes. */
+  public ClusterMap first(UUID cluster, List<DiskLocation> disks, Set<String> classes)
       throws ConfigException {
     var empty = new ClusterMap(cluster, 0, disks, List.of());
     return following(empty, choose(empty, empty, classes, config));
@@ -85,7 +76,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
   public ClusterMap plan(ClusterMap before, ClusterMap changed) throws ConfigException {
     var names = config.classes().keySet();
     if (kind == Kind.SERVER) {
-      if (mayReshape && awaitsDisks(changed) && before.disks().equals(changed.disks())) {
+      if (awaitsDisks(changed) && before.disks().equals(changed.disks())) {
         return keepCodes(before, changed);
       }
       try {
@@ -100,14 +91,14 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
     }
     if (!awaitsDisks(changed)) {
       // A cluster begins as one machine, so surviving an AZ is a goal and not a condition.
-      boolean hasOtherDisks =
-          mayReshape && !before.remainingDisks().equals(changed.remainingDisks());
+      boolean hasOtherDisks = !before.remainingDisks().equals(changed.remainingDisks());
       // Disks that only join must not cost the classes that survive an AZ their tolerance.
       boolean mayRelax =
           hasOtherDisks
               && (!changed.remainingDisks().containsAll(before.remainingDisks())
                   || !shape(before).survivesAz());
-      for (var demands : mayRelax ? List.of(config, withoutAzDemand()) : List.of(config)) {
+      for (var demands :
+          mayRelax ? List.of(config, config.withoutAzDemand(_ -> true)) : List.of(config)) {
         try {
           return keepCodes(before, choose(before, changed, names, demands));
         } catch (ConfigException _) {
@@ -122,9 +113,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
   private ClusterMap reweighted(ClusterMap map) {
     var tree = map.activeDomains();
     ToLongFunction<DiskLocation> bytes =
-        disk ->
-            Math.min(
-                disk.drive().capacityBytes(), config.disk().capacityBytes().orElse(Long.MAX_VALUE));
+        disk -> Math.min(disk.drive().capacityBytes(), config.maxDiskBytes());
     var ratios =
         tree.folders().stream()
             .mapToDouble(disk -> (double) bytes.applyAsLong(disk) / (double) disk.weight())
@@ -142,18 +131,12 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
         disks, map.groups(), map.draining(), !map.activeGroups().isEmpty(), map.failed());
   }
 
-  private boolean awaitsDisks(ClusterMap map) {
-    return mayReshape ? !map.draining().containsAll(map.failed()) : !map.failed().isEmpty();
-  }
-
-  private NinebarkConfig withoutAzDemand() {
-    var classes = new LinkedHashMap<>(config.classes());
-    classes.replaceAll((_, one) -> one.withoutAzDemand());
-    return config.withClasses(classes);
+  private static boolean awaitsDisks(ClusterMap map) {
+    return !map.draining().containsAll(map.failed());
   }
 
   /** Returns the next map, in which only newly configured classes get codes. */
-  ClusterMap keepCodes(ClusterMap before, ClusterMap changed) throws ConfigException {
+  public ClusterMap keepCodes(ClusterMap before, ClusterMap changed) throws ConfigException {
     if (kind == Kind.SERVER) {
       return following(
           before, provide(labelled(changed), config.classes().keySet(), config, Optional.empty()));
@@ -166,7 +149,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
         provide(
             map,
             config.classes().keySet(),
-            ClusterPlan.attainable(changed, config),
+            new ClassPlanner(changed, config).attainable(),
             Optional.empty()));
   }
 
@@ -191,10 +174,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
     var after = shape(planned);
     // The groups of other codes need not move, because their data is re-encoded.
     var used = after.schemes();
-    var moving =
-        planned.groups().stream()
-            .filter(group -> !mayReshape || used.contains(group.scheme()))
-            .toList();
+    var moving = planned.groups().stream().filter(group -> used.contains(group.scheme())).toList();
     if (Relocation.drain(planned.withGroups(moving), disks)
         instanceof Relocation.Result.Refused(var reason)) {
       return new Relocation.Result.Refused(reason + "; " + remedy(marked));
@@ -221,22 +201,14 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
                 after
                     .lostProtection(before)
                     .or(() -> end.lostProtection(before))
-                    .filter(_ -> !acceptsLessProtection || !mayReshape)
-                    .map(
-                        loss ->
-                            loss
-                                + "; "
-                                + (mayReshape
-                                    ? "to drain nevertheless, add --accept-less-protection"
-                                    : remedy(marked))))
+                    .filter(_ -> !acceptsLessProtection)
+                    .map(loss -> loss + "; to drain nevertheless, add --accept-less-protection"))
         .<Relocation.Result>map(Relocation.Result.Refused::new)
         .orElse(result);
   }
 
-  private String remedy(ClusterMap marked) {
-    if (!mayReshape) {
-      return "the store can shrink after 'ninebark upgrade finish'";
-    }
+  private static String remedy(ClusterMap marked) {
+
     return awaitsDisks(marked)
         ? "the codes can become narrower when the failed disks are replaced, drained or removed"
         : "add a drive of the same device class first, or configure a narrower scheme";
@@ -254,7 +226,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
 
   private Relocation.Result replan(ClusterMap before, ClusterMap changed) {
     try {
-      var planned = mayReshape && !awaitsDisks(changed) ? plan(before, changed) : before;
+      var planned = awaitsDisks(changed) ? before : plan(before, changed);
       return new Relocation.Result.Planned(planned.equals(before) ? changed : planned);
     } catch (ConfigException impossible) {
       return new Relocation.Result.Refused(Failures.describe(impossible));
@@ -263,28 +235,27 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
 
   /** Returns the store that a map leads to. */
   public StoreShape shape(ClusterMap map) {
-    return new StoreShape(map, kind == Kind.SERVER ? config : ClusterPlan.attainable(map, config));
+    return new StoreShape(
+        map, kind == Kind.SERVER ? config : new ClassPlanner(map, config).attainable());
   }
 
   private ClusterMap choose(
-      ClusterMap before, ClusterMap changed, Set<String> names, NinebarkConfig demands)
+      ClusterMap before, ClusterMap changed, Set<String> names, PlannerConfig demands)
       throws ConfigException {
     var undecided =
         kind == Kind.SERVER
-            ? Optional.of(new ChosenCodes(Map.of(), false, true, demandsDigest()))
-                .filter(_ -> mayReshape)
-            : Optional.of(
-                new ChosenCodes(
-                    Map.of(),
-                    config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed)),
-                    false,
-                    mayReshape ? demandsDigest() : ""));
+            ? new ChosenCodes(Map.of(), false, true, demandsDigest())
+            : new ChosenCodes(
+                Map.of(),
+                config.durability().survivesAzAndDisk().orElseGet(() -> needsSpare(changed)),
+                false,
+                demandsDigest());
     return provide(
-        labelled(kind == Kind.SERVER && mayReshape ? reweighted(changed) : changed)
-            .withCodes(undecided),
+        labelled(kind == Kind.SERVER ? reweighted(changed) : changed)
+            .withCodes(Optional.of(undecided)),
         names,
         demands,
-        Optional.of(new ClassPlanner(before, demands)).filter(_ -> mayReshape));
+        Optional.of(new ClassPlanner(before, demands)));
   }
 
   /** Only the settings with which an owner trades space against protection count. */
@@ -305,7 +276,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
 
   /** Adds the codes and groups that classes lack. The epoch of the result has no meaning. */
   private static ClusterMap provide(
-      ClusterMap map, Set<String> names, NinebarkConfig demands, Optional<ClassPlanner> before)
+      ClusterMap map, Set<String> names, PlannerConfig demands, Optional<ClassPlanner> before)
       throws ConfigException {
     var planner = new ClassPlanner(map, demands, before);
     Map<String, ChosenCodes.Schemes> chosen = new HashMap<>();
@@ -318,7 +289,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
         if (refusal.isEmpty()) {
           planner.addGroups(stripes);
           used.add(stripes);
-        } else if (name.equals(StorageClasses.STANDARD)) {
+        } else if (name.equals(StorageClassConfig.STANDARD)) {
           throw new ConfigException(
               "configuration of storage classes", List.of("classes.STANDARD: " + refusal.get()));
         }
@@ -376,7 +347,7 @@ public record StorePlanner(NinebarkConfig config, Kind kind, boolean mayReshape)
       return azs == THREE_AZS;
     }
     var planner = new ClassPlanner(map, config);
-    return (mayReshape && map.keepsSpare() && map.domains().hasSeparateDrives())
+    return (map.keepsSpare() && map.domains().hasSeparateDrives())
         || (disks.size() >= SchemeChoice.PREFERRED_UPLOAD.n()
             && !planner.survivesAz(SchemeChoice.PREFERRED_UPLOAD));
   }

@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,13 +12,14 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import ninebark.deploy.setup.config.ConfigException;
 import ninebark.storagenode.DiskId;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.GroupId;
 import ninebark.storagenode.StripeKind;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
+import ninebark.storagenode.fixture.PlannedStore;
 import ninebark.storagenode.placement.FailedDisks;
 import ninebark.storagenode.placement.Relocation;
 import org.junit.jupiter.api.Test;
@@ -99,13 +100,12 @@ class StorePlannerTest {
     var store = new PlannedStore("8 8 8 8 8 8 8 8");
     var half = store.map.disks().stream().limit(4).map(DiskLocation::disk).toList();
     var much = new GroupBytes(Map.of(new GroupId(0), 15 * PlannedStore.TB), true);
-    var upgrading = new StorePlanner(store.planner.config(), StorePlanner.Kind.SERVER, false);
+
     assertThat(store.planner.drain(store.map, half, much, true).toString())
         .contains("add drives, or delete 55");
     assertThat(store.planner.drain(store.map, half, GroupBytes.NONE, false).toString())
         .contains("any 3 drives", "any 2 drives", "--accept-less-protection");
-    assertThat(upgrading.drain(store.map, half, GroupBytes.NONE, true).toString())
-        .contains("upgrade finish");
+
     assertThat(store.planner.drain(store.map, half, GroupBytes.UNKNOWN, true).toString())
         .contains("still counting");
     store.drain(half);
@@ -229,8 +229,8 @@ class StorePlannerTest {
   void a_longer_replacement_time_gives_unequal_drives_more_parity() throws ConfigException {
     var store = new PlannedStore("8 8 8 8");
     store.add(0, "6");
-    var usual = store.planner.config();
-    var slower = usual.withDurability(usual.durability().withReplacementTime(Duration.ofDays(7)));
+    var slower =
+        PlannedStore.config(DurabilityConfig.DEFAULT.withReplacementTime(Duration.ofDays(7)));
     assertThat(store.code().m()).isEqualTo(2);
     store.publish(new StorePlanner(slower, StorePlanner.Kind.SERVER).plan(store.map));
     assertThat(store.code().m()).isEqualTo(3);

@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,8 +11,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.NinebarkConfig;
-import ninebark.deploy.setup.config.StorageClassConfig;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.ChosenCodes;
 import ninebark.storagenode.ChosenCodes.Schemes;
@@ -39,20 +37,20 @@ import ninebark.storagenode.units.Amounts;
  *
  * <p>Threads: one.
  */
-final class ClassPlanner {
+public final class ClassPlanner {
   private static final int SAMPLE_GROUPS = 16;
 
   /** So many machines with one drive each survive two failures, and hold more than four did. */
   private static final int AZS_FOR_WHOLE_DRIVES = 5;
 
   /** The stripes of uploads, and of data older than a day. */
-  record Kinds(StripeKind upload, StripeKind longTerm) {
-    Schemes schemes() {
+  public record Kinds(StripeKind upload, StripeKind longTerm) {
+    public Schemes schemes() {
       return new Schemes(upload.scheme(), longTerm.scheme());
     }
   }
 
-  private final NinebarkConfig config;
+  private final PlannerConfig config;
   private final Map<Optional<String>, FailureDomains> disks = new HashMap<>();
   private final Map<StripeKind, Placement.Result> samples = new HashMap<>();
   private final Map<Optional<String>, Capacity> capacities = new HashMap<>();
@@ -60,15 +58,14 @@ final class ClassPlanner {
   private final Optional<ClassPlanner> before;
   private ClusterMap map;
 
-  ClassPlanner(ClusterMap map, NinebarkConfig config) {
+  public ClassPlanner(ClusterMap map, PlannerConfig config) {
     this(map, config, Optional.empty());
   }
 
   /**
-   * @param before the store before a change. Without it, the sizes of drives are ignored, as in
-   *     release 0.2.0
+   * @param before the store before a change. Without it, the sizes of drives are ignored
    */
-  ClassPlanner(ClusterMap map, NinebarkConfig config, Optional<ClassPlanner> before) {
+  ClassPlanner(ClusterMap map, PlannerConfig config, Optional<ClassPlanner> before) {
     this.before = before;
     this.map = map;
     this.config = config;
@@ -83,7 +80,7 @@ final class ClassPlanner {
    * Returns how a class stores data. All disks of the map count, so that the choice stays the same
    * while some are offline.
    */
-  Kinds kinds(String name) {
+  public Kinds kinds(String name) {
     var storageClass = config.classes().get(name);
     var chosen = DeviceClasses.choose(map, storageClass.archive().isPresent());
     if (storageClass.deviceClass().isEmpty() && chosen.isPresent()) {
@@ -275,14 +272,11 @@ final class ClassPlanner {
 
   Capacity capacity(Optional<String> deviceClass) {
     return capacities.computeIfAbsent(
-        deviceClass,
-        _ ->
-            new Capacity(
-                disksOf(deviceClass), _ -> config.disk().capacityBytes().orElse(Long.MAX_VALUE)));
+        deviceClass, _ -> new Capacity(disksOf(deviceClass), _ -> config.maxDiskBytes()));
   }
 
   /** Returns the bytes of objects that the empty disks hold; 0 if they are too few. */
-  long usableBytes(StripeKind kind) {
+  public long usableBytes(StripeKind kind) {
     return usableBytes.computeIfAbsent(
         kind.withoutCompression(),
         _ ->
@@ -356,7 +350,7 @@ final class ClassPlanner {
    * may survive less than the class demands if the disks allow more, because rebalancing spreads
    * them. Such groups remain after the repair of a lost AZ.
    */
-  Optional<String> refusal(StorageClassConfig storageClass, StripeKind kind) {
+  public Optional<String> refusal(StorageClassConfig storageClass, StripeKind kind) {
     boolean hasGroups = hasGroups(kind);
     var demand =
         hasGroups
@@ -379,6 +373,19 @@ final class ClassPlanner {
                     Amounts.count(own.disks(), "disk"),
                     Amounts.count(own.azs(), "AZ"),
                     reason));
+  }
+
+  /**
+   * Returns the settings in which a class need not survive an AZ if the disks cannot provide that.
+   * Equal machines begin as one, so for them the demand is a goal and no condition.
+   */
+  public PlannerConfig attainable() {
+    return config.withoutAzDemand(
+        name -> {
+          var kinds = kinds(name);
+          return Stream.of(kinds.upload, kinds.longTerm)
+              .anyMatch(kind -> refusal(config.classes().get(name), kind).isPresent());
+        });
   }
 
   /** Places the groups for a kind of stripes that the disks can provide, unless it has some. */
@@ -435,7 +442,7 @@ final class ClassPlanner {
 
   private FailureDomains disksOf(Optional<String> deviceClass) {
     return disks.computeIfAbsent(
-        deviceClass, _ -> map.domains().with(ClusterPlan.disksOf(map, deviceClass)));
+        deviceClass, _ -> map.domains().with(DeviceClasses.disksOf(map, deviceClass)));
   }
 
   private static Placement.Demand requirement(StorageClassConfig storageClass, Scheme scheme) {

@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.time.Duration;
 import ninebark.storagenode.file.DeviceClass;

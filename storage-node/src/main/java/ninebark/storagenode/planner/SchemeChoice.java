@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -9,7 +9,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
 import ninebark.erasure.durability.Assumptions;
 import ninebark.erasure.durability.Claim;
@@ -110,7 +109,7 @@ public final class SchemeChoice {
   }
 
   private final List<DiskLocation> disks;
-  private final NinebarkConfig config;
+  private final PlannerConfig config;
   private final Predicate<Scheme> canBePlaced;
   private final Candidates candidates;
   private final boolean isCluster;
@@ -130,7 +129,7 @@ public final class SchemeChoice {
    */
   SchemeChoice(
       List<DiskLocation> disks,
-      NinebarkConfig config,
+      PlannerConfig config,
       boolean isCluster,
       boolean needsSpare,
       Predicate<Scheme> canBePlaced) {
@@ -265,16 +264,16 @@ public final class SchemeChoice {
             .withLatent(
                 new LatentCorruption(
                     FailureRate.perYear(ASSUMED_CORRUPTIONS_PER_SHARD_YEAR),
-                    config.scrub().interval(slowest.deviceClass()),
+                    config.scrubIntervals().get(slowest.deviceClass()),
                     Duration.ofMinutes(1)));
     return Claim.of(assumptions, new ExactChain()).lossPerStripeYear();
   }
 
   private Duration missingTime(Drive drive, Scheme scheme, Duration replacement) {
     return new MissingTime(
-            config.repair().grace(),
+            config.grace(),
             replacement,
-            Math.min(drive.capacityBytes(), config.disk().capacityBytes().orElse(Long.MAX_VALUE)),
+            Math.min(drive.capacityBytes(), config.maxDiskBytes()),
             rebuildBytesPerSecond(drive, scheme, replacement))
         .total();
   }

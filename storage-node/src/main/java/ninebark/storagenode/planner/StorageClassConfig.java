@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.config;
+package ninebark.storagenode.planner;
 
 import java.time.Duration;
 import java.util.Collections;
@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ninebark.erasure.Scheme;
-import ninebark.metadata.AccessTier;
 import ninebark.storagenode.Compression;
 
 /**
@@ -31,6 +30,9 @@ public record StorageClassConfig(
     Optional<String> deviceClass,
     Optional<Compression> compression,
     Optional<Archive> archive) {
+  /** The name of the class that every store must provide. */
+  public static final String STANDARD = "STANDARD";
+
   /** Limits of the schemes that the store writes; the codecs support more shards. */
   private static final int MAX_K = 20;
 
@@ -45,15 +47,16 @@ public record StorageClassConfig(
   /** Settings of STANDARD, and of a class of one's own where the file gives none. */
   public static final StorageClassConfig DEFAULT = of(Optional.empty());
 
-  static final Map<String, StorageClassConfig> DEFAULTS = defaults();
+  /** The classes that a store has without a configuration, which are those of S3. */
+  public static final Map<String, StorageClassConfig> DEFAULTS = defaults();
 
   private static Map<String, StorageClassConfig> defaults() {
     var classes = new LinkedHashMap<String, StorageClassConfig>();
     for (var name :
         List.of(
-            "STANDARD",
+            STANDARD,
             "REDUCED_REDUNDANCY",
-            AccessTier.STORAGE_CLASS,
+            "INTELLIGENT_TIERING",
             "STANDARD_IA",
             "ONEZONE_IA",
             "GLACIER_IR")) {

@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,9 +8,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.erasure.Scheme;
-import ninebark.gateway.s3.backend.StorageClasses;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.PlacementGroup;
@@ -30,13 +28,13 @@ public final class StoreShape {
   private static final int AZS_OF_MAJORITY = 3;
 
   private final ClusterMap map;
-  private final NinebarkConfig config;
+  private final PlannerConfig config;
   private final ClassPlanner planner;
 
   /** The classes that the store provides now. */
   private final Map<String, ClassPlanner.Kinds> classes = new LinkedHashMap<>();
 
-  StoreShape(ClusterMap map, NinebarkConfig config) {
+  StoreShape(ClusterMap map, PlannerConfig config) {
     this.map = map;
     this.config = config;
     planner = new ClassPlanner(map, config);
@@ -53,12 +51,12 @@ public final class StoreShape {
 
   /** Returns the bytes of objects of the class STANDARD that the empty store holds. */
   public long usableBytes() {
-    return planner.usableBytes(planner.kinds(StorageClasses.STANDARD).longTerm());
+    return planner.usableBytes(standard().longTerm());
   }
 
-  /** Returns a new store of this shape; empty if the disks are too few for its codes. */
-  public Optional<ClusterPlan.Standard> asNewStore() {
-    var kinds = planner.kinds(StorageClasses.STANDARD);
+  /** Returns the map of a new store of this shape; empty if the disks are too few for its codes. */
+  public Optional<ClusterMap> asNewStore() {
+    var kinds = standard();
     var empty =
         new ClassPlanner(
             new ClusterMap(map.cluster(), 0, map.remainingDisks(), List.of())
@@ -66,16 +64,17 @@ public final class StoreShape {
             config);
     var both = List.of(kinds.upload(), kinds.longTerm());
     both.forEach(empty::addGroups);
-    var standard =
-        new StorageClasses.StorageClass.Available(
-            kinds.upload(), kinds.longTerm(), Optional.empty());
-    return Optional.of(
-            new ClusterPlan.Standard(
-                empty.map(), new StorageClasses(Map.of(StorageClasses.STANDARD, standard))))
+    return Optional.of(empty.map())
         .filter(_ -> both.stream().noneMatch(kind -> empty.map().groups(kind).isEmpty()));
   }
 
-  Set<Scheme> schemes() {
+  /** Returns how the class STANDARD stores its data. */
+  public ClassPlanner.Kinds standard() {
+    return planner.kinds(StorageClassConfig.STANDARD);
+  }
+
+  /** Returns the codes that any storage class uses. */
+  public Set<Scheme> schemes() {
     return classes.values().stream()
         .flatMap(kinds -> Stream.of(kinds.upload().scheme(), kinds.longTerm().scheme()))
         .collect(Collectors.toSet());
@@ -90,7 +89,7 @@ public final class StoreShape {
   /** Says how much space is missing for the stored data; empty if it fits, or sizes are unknown. */
   public Optional<String> shortage(GroupBytes stored) {
     Map<Optional<String>, StripeKind> byDeviceClass = new LinkedHashMap<>();
-    var standard = planner.kinds(StorageClasses.STANDARD).longTerm();
+    var standard = standard().longTerm();
     byDeviceClass.put(standard.deviceClass(), standard);
     classes
         .values()

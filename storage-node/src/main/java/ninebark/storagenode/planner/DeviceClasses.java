@@ -1,4 +1,4 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,10 +9,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import ninebark.deploy.setup.config.ConfigException;
-import ninebark.deploy.setup.config.NinebarkConfig;
 import ninebark.storagenode.ClusterMap;
 import ninebark.storagenode.DiskLocation;
+import ninebark.storagenode.failure.ConfigException;
 import ninebark.storagenode.file.DeviceClass;
 import ninebark.storagenode.file.Drive;
 
@@ -34,7 +33,7 @@ public final class DeviceClasses {
    * flash or hdd when another kind of drive replaces its own, so that its placement groups stay in
    * use.
    */
-  public static List<DiskLocation> label(List<DiskLocation> disks, NinebarkConfig config)
+  public static List<DiskLocation> label(List<DiskLocation> disks, PlannerConfig config)
       throws ConfigException {
     var usual =
         disks.stream()
@@ -65,6 +64,13 @@ public final class DeviceClasses {
     return labelled;
   }
 
+  /** Returns the disks of a device class that are not draining; without a class, all of them. */
+  public static List<DiskLocation> disksOf(ClusterMap map, Optional<String> deviceClass) {
+    return map.remainingDisks().stream()
+        .filter(location -> deviceClass.isEmpty() || location.deviceClass().equals(deviceClass))
+        .toList();
+  }
+
   /** A disk that was never reached counts as the usual kind, so that others can replace it. */
   private static Optional<String> detected(DiskLocation disk, Optional<DeviceClass> usual) {
     var kind = disk.drive().equals(Drive.UNKNOWN) ? usual : Optional.of(disk.drive().deviceClass());
@@ -72,7 +78,7 @@ public final class DeviceClasses {
   }
 
   /** Returns true if the configuration of its folder, or else the kernel, calls a drive flash. */
-  static boolean isFlash(Drive drive, NinebarkConfig config) {
+  public static boolean isFlash(Drive drive, PlannerConfig config) {
     return configured(config, name -> contains(name, drive)).stream()
         .filter(DeviceClass::isLabel)
         .findFirst()
@@ -80,7 +86,7 @@ public final class DeviceClasses {
         .equals(DeviceClass.FLASH.label());
   }
 
-  private static List<String> configured(NinebarkConfig config, Predicate<String> isMatch) {
+  private static List<String> configured(PlannerConfig config, Predicate<String> isMatch) {
     return config.deviceClasses().entrySet().stream()
         .filter(entry -> entry.getValue().stream().anyMatch(isMatch))
         .map(Map.Entry::getKey)
@@ -88,7 +94,8 @@ public final class DeviceClasses {
         .toList();
   }
 
-  static boolean isMatch(DiskLocation disk, String name) {
+  /** Returns true if a name in the configuration is the node, folder or id of a disk. */
+  public static boolean isMatch(DiskLocation disk, String name) {
     return disk.node().equals(name)
         || contains(name, disk.drive())
         || (!name.isEmpty() && disk.disk().toString().startsWith(name));

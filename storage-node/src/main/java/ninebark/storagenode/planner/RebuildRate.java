@@ -1,7 +1,6 @@
-package ninebark.deploy.setup.plan;
+package ninebark.storagenode.planner;
 
 import java.util.List;
-import ninebark.deploy.setup.config.DurabilityConfig;
 import ninebark.erasure.Scheme;
 import ninebark.storagenode.DiskLocation;
 import ninebark.storagenode.file.DeviceClass;

@@ -1,0 +1,9 @@
+/**
+ * The choice of erasure codes: which codes each storage class gets on a set of drives, and which
+ * cluster map follows when drives join or leave. It asks {@code placement} where the shards of a
+ * code would lie. Pure: it knows neither the index nor the configuration file.
+ *
+ * <p>Start at {@link ninebark.storagenode.planner.StorePlanner}. {@link
+ * ninebark.storagenode.planner.SchemeChoice} has the codes that are tried, and their order.
+ */
+package ninebark.storagenode.planner;
