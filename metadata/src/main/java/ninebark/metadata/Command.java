@@ -353,7 +353,7 @@ public sealed interface Command<R extends Reply> {
 
   /**
    * Replaces extents by others with the same data; the old ones become garbage. One command must
-   * reference all members of a new pack: a pack is erased when its last reference is gone.
+   * reference all blobs of a new pack: a pack is erased when its last reference is gone.
    *
    * @param partition number of the partition with the references
    */

@@ -76,19 +76,19 @@ public final class Ledger {
    * A stripe or pack on the disks that a content, part or annotation references.
    *
    * @param extent the whole stripe
-   * @param memberBytes the stored length of all members of a pack; 0 for other stripes
+   * @param blobBytes the stored length of all blobs of a pack; 0 for other stripes
    * @param referencedBytes the stored length of the referenced extents, once for each row
    * @param objectBytes the same before compression and encryption
    */
-  public record Stripe(Extent extent, int memberBytes, long referencedBytes, long objectBytes) {
+  public record Stripe(Extent extent, int blobBytes, long referencedBytes, long objectBytes) {
     /** Returns the stripe of an extent, with that extent as its only reference. */
     public static Stripe of(Extent extent) {
-      int memberBytes =
+      int blobBytes =
           switch (extent.location()) {
             case Extent.OwnStripe _, Extent.Remote _ -> 0;
-            case Extent.InPack place -> place.memberBytes();
+            case Extent.InPack place -> place.blobBytes();
           };
-      return new Stripe(extent.wholeStripe(), memberBytes, extent.storedLength(), extent.length());
+      return new Stripe(extent.wholeStripe(), blobBytes, extent.storedLength(), extent.length());
     }
 
     public Position position() {
@@ -96,18 +96,18 @@ public final class Ledger {
     }
 
     public boolean isPack() {
-      return memberBytes > 0;
+      return blobBytes > 0;
     }
 
-    /** Returns the stored length of a pack's members that nothing references any more. */
+    /** Returns the stored length of a pack's blobs that nothing references any more. */
     public long deletedBytes() {
-      return Math.max(0, memberBytes - referencedBytes);
+      return Math.max(0, blobBytes - referencedBytes);
     }
 
-    /** Returns the length of a shard without the share of the deleted members. */
+    /** Returns the length of a shard without the share of the deleted blobs. */
     public long liveShardBytes() {
       return isPack()
-          ? extent.shardBytes() * (memberBytes - deletedBytes()) / memberBytes
+          ? extent.shardBytes() * (blobBytes - deletedBytes()) / blobBytes
           : extent.shardBytes();
     }
 
@@ -115,13 +115,13 @@ public final class Ledger {
     public Stripe plus(Stripe other) {
       return new Stripe(
           extent,
-          memberBytes,
+          blobBytes,
           referencedBytes + other.referencedBytes,
           objectBytes + other.objectBytes);
     }
 
     public Stripe negated() {
-      return new Stripe(extent, memberBytes, -referencedBytes, -objectBytes);
+      return new Stripe(extent, blobBytes, -referencedBytes, -objectBytes);
     }
   }
 
@@ -141,7 +141,7 @@ public final class Ledger {
    *
    * @param shardBytes the sum of their {@link Stripe#liveShardBytes}, which each disk with one of
    *     these shards holds
-   * @param memberBytes the stored length of the members of the packs among them
+   * @param blobBytes the stored length of the blobs of the packs among them
    * @param deletedBytes the part of that length that is deleted
    */
   public record GroupTotal(
@@ -149,7 +149,7 @@ public final class Ledger {
       int dataShardCount,
       long stripeCount,
       long shardBytes,
-      long memberBytes,
+      long blobBytes,
       long deletedBytes) {}
 
   /**
@@ -182,7 +182,7 @@ public final class Ledger {
   public record DueVersion(QueuedVersion entry, Optional<LifecycleCandidate> version) {}
 
   /**
-   * A pack that has deleted members, or is small. A small pack with deleted members has two
+   * A pack that has deleted blobs, or is small. A small pack with deleted blobs has two
    * entries.
    *
    * @param rank {@link #rankOf} its deleted share, so that the emptiest packs come first, or {@link
@@ -209,12 +209,12 @@ public final class Ledger {
     public static List<QueuedPack> of(Stripe stripe) {
       var entries = new ArrayList<QueuedPack>();
       if (stripe.isPack()) {
-        double deletedShare = (double) stripe.deletedBytes() / stripe.memberBytes();
+        double deletedShare = (double) stripe.deletedBytes() / stripe.blobBytes();
         if (deletedShare >= MIN_DELETED) {
           entries.add(new QueuedPack(rankOf(deletedShare), stripe.position()));
         }
         if (stripe.extent().shardBytes() < SMALL_SHARD_BYTES
-            && stripe.memberBytes() < Packs.SMALL_BYTES) {
+            && stripe.blobBytes() < Packs.SMALL_BYTES) {
           entries.add(new QueuedPack(SMALL_RANK, stripe.position()));
         }
       }

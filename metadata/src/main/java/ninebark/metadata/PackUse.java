@@ -10,11 +10,11 @@ import ninebark.storagenode.StripeId;
  * A pack and the part of it that is still needed.
  *
  * @param pack the whole stripe
- * @param memberBytes the stored length of all members
- * @param referencedBytes the stored length of the members in objects and in the garbage queue, once
+ * @param blobBytes the stored length of all blobs
+ * @param referencedBytes the stored length of the blobs in objects and in the garbage queue, once
  *     for each row that references them
  */
-public record PackUse(Extent pack, int memberBytes, long referencedBytes) {
+public record PackUse(Extent pack, int blobBytes, long referencedBytes) {
   private static final int PAGE = 1_000;
 
   /** Visits all packs of an index, oldest first. */
@@ -31,11 +31,11 @@ public record PackUse(Extent pack, int memberBytes, long referencedBytes) {
   }
 
   public long deletedBytes() {
-    return Math.max(0, memberBytes - referencedBytes);
+    return Math.max(0, blobBytes - referencedBytes);
   }
 
   /** Adds the references that another partition has to the same pack. */
   public PackUse plus(PackUse other) {
-    return new PackUse(pack, memberBytes, referencedBytes + other.referencedBytes);
+    return new PackUse(pack, blobBytes, referencedBytes + other.referencedBytes);
   }
 }

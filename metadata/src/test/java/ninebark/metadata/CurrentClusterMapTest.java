@@ -79,11 +79,11 @@ class CurrentClusterMapTest {
     var groups = new ArrayList<PlacementGroup>();
     for (var scheme : List.of(Scheme.rs(7, 5), Scheme.rs(5, 4))) {
       for (int first = 0; first < diskCount; first++) {
-        var members =
+        var holders =
             IntStream.range(first, first + scheme.n())
                 .mapToObj(at -> disks.get(at % diskCount).disk())
                 .toList();
-        groups.add(new PlacementGroup(new GroupId(groups.size()), scheme, members));
+        groups.add(new PlacementGroup(new GroupId(groups.size()), scheme, holders));
       }
     }
     return new ClusterMap(new UUID(1, 1), 1, disks, groups);

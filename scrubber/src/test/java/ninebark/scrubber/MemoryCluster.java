@@ -61,9 +61,9 @@ public final class MemoryCluster {
     }
     List<PlacementGroup> groups = new ArrayList<>();
     for (int i = 0; i < groupCount; i++) {
-      var members = new ArrayList<>(disks.keySet());
-      Collections.shuffle(members, random);
-      groups.add(new PlacementGroup(new GroupId(i), scheme, members.subList(0, scheme.n())));
+      var holders = new ArrayList<>(disks.keySet());
+      Collections.shuffle(holders, random);
+      groups.add(new PlacementGroup(new GroupId(i), scheme, holders.subList(0, scheme.n())));
     }
     map = new ClusterMap(new UUID(1, 2), 1, places, groups);
   }

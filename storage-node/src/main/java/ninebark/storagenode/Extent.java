@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A reference from an object to a part of its data: one stripe, or a member of a pack on the disks
+ * A reference from an object to a part of its data: one stripe, or a blob of a pack on the disks
  * or at a provider. Code that treats these differently switches over {@link #location}, so that the
  * compiler finds a case that was forgotten. The components {@code inPack} and {@code remote} exist
  * only because they are the stored format.
@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param shardBytes the length of each shard
  * @param compressedLength the stripe's length after compression; empty if it is not compressed
  * @param encryptedAs the stripe's id when it was encrypted; empty if that is its present one
- * @param inPack present if the stripe is a pack, of which this extent is a member, and which is on
+ * @param inPack present if the stripe is a pack, of which this extent is a blob, and which is on
  *     the disks
  * @param remote present if the stripe is a pack at a provider; then it has neither group nor shards
  */
@@ -37,27 +37,27 @@ public record Extent(
   public record OwnStripe() implements Location {}
 
   /**
-   * The place of a member in a pack of a remote tier.
+   * The place of a blob in a pack of a remote tier.
    *
    * @param sha256 of the stored bytes, so that they are verified without their key
    */
   public record Remote(String tier, int offset, String sha256) implements Location {}
 
   /**
-   * The place of a member in its pack on the disks.
+   * The place of a blob in its pack on the disks.
    *
-   * @param offset the member's first byte
-   * @param memberBytes the stored length of all members, which the pack's table follows
+   * @param offset the blob's first byte
+   * @param blobBytes the stored length of all blobs, which the pack's table follows
    * @param packBytes the pack's length with its table
    */
-  public record InPack(int offset, int memberBytes, int packBytes) implements Location {
+  public record InPack(int offset, int blobBytes, int packBytes) implements Location {
     public InPack {
       if (offset < 0
-          || offset > memberBytes
-          || memberBytes > packBytes
+          || offset > blobBytes
+          || blobBytes > packBytes
           || EncryptedLength.plain(packBytes) < 1) {
         throw new IllegalArgumentException(
-            "pack: found offset %s in %s of %s bytes".formatted(offset, memberBytes, packBytes));
+            "pack: found offset %s in %s of %s bytes".formatted(offset, blobBytes, packBytes));
       }
     }
   }
@@ -120,8 +120,8 @@ public record Extent(
         remote);
   }
 
-  /** Returns the same encrypted data as a member of a pack. */
-  public Extent packedInto(Extent pack, int offset, int memberBytes) {
+  /** Returns the same encrypted data as a blob of a pack. */
+  public Extent packedInto(Extent pack, int offset, int blobBytes) {
     return new Extent(
         pack.stripe,
         pack.group,
@@ -129,7 +129,7 @@ public record Extent(
         pack.shardBytes,
         compressedLength,
         Optional.of(encryptionId()),
-        Optional.of(new InPack(offset, memberBytes, pack.storedLength())),
+        Optional.of(new InPack(offset, blobBytes, pack.storedLength())),
         Optional.empty());
   }
 
@@ -163,17 +163,17 @@ public record Extent(
   public int offset() {
     return switch (location()) {
       case OwnStripe _ -> 0;
-      case InPack member -> member.offset;
-      case Remote member -> member.offset;
+      case InPack blob -> blob.offset;
+      case Remote blob -> blob.offset;
     };
   }
 
-  /** Returns the extent of the whole stripe, which is equal for all members of a pack. */
+  /** Returns the extent of the whole stripe, which is equal for all blobs of a pack. */
   public Extent wholeStripe() {
     return switch (location()) {
       case OwnStripe _, Remote _ -> this;
-      case InPack member ->
-          new Extent(stripe, group, EncryptedLength.plain(member.packBytes), shardBytes);
+      case InPack blob ->
+          new Extent(stripe, group, EncryptedLength.plain(blob.packBytes), shardBytes);
     };
   }
 
@@ -184,7 +184,7 @@ public record Extent(
 
   /**
    * Returns true if the bytes are still where their upload wrote them, in a stripe of their own or
-   * in a pack. The id of such a pack comes from the same writer as the ids of its members.
+   * in a pack. The id of such a pack comes from the same writer as the ids of its blobs.
    */
   public boolean isAsUploaded() {
     return switch (location()) {

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Writes packs. A pack is one large stripe that holds the stored bytes of many extents, its
- * members, and a table of their owners. So a member usually lies on one disk, and repair handles
+ * blobs, and a table of their owners. So a blob usually lies on one disk, and repair handles
  * few large shards. Packing needs no key.
  *
  * <p>Threads: safe for any number; writers wait for the memory of a pack.
@@ -16,14 +16,14 @@ public interface Packs {
   int PACKS_PER_WRITER = 4;
 
   /**
-   * The most members of a pack, and the most groups that they may come from; see {@link #write}.
+   * The most blobs of a pack, and the most groups that they may come from; see {@link #write}.
    */
-  int MAX_MEMBERS = 2_000;
+  int MAX_BLOBS = 2_000;
 
   int MAX_SOURCE_GROUPS = 128;
 
   /**
-   * Packs whose members have this length are never merged with others. An upload that is longer
+   * Packs whose blobs have this length are never merged with others. An upload that is longer
    * writes packs of its own, which should not be copied again.
    */
   int SMALL_BYTES = 4 << 20;
@@ -44,8 +44,8 @@ public interface Packs {
     }
   }
 
-  /** A member of a pack, with its encrypted owner. */
-  record Member(Extent extent, StripeOwner owner) {}
+  /** A blob of a pack, with its encrypted owner. */
+  record Blob(Extent extent, StripeOwner owner) {}
 
   /**
    * Limits the rate at which one process packs. If several nodes write the packs, it is charged
@@ -71,22 +71,22 @@ public interface Packs {
     return Math.max(1, nodeCount());
   }
 
-  /** Returns the stored length of the members of a full pack. A single member may be longer. */
+  /** Returns the stored length of the blobs of a full pack. A single blob may be longer. */
   long capacity(Target target) throws IOException;
 
   /**
-   * Writes one pack with all its shards, and verifies on the disks that it equals its members.
+   * Writes one pack with all its shards, and verifies on the disks that it equals its blobs.
    *
-   * @param members distinct extents, in the order in which they are stored and their reads begin.
+   * @param blobs distinct extents, in the order in which they are stored and their reads begin.
    *     Their number and that of their groups are limited, so that they fit into one request to a
    *     node
-   * @return the new extent of each member. Members that are unreadable, or that contradict their
+   * @return the new extent of each blob. Blobs that are unreadable, or that contradict their
    *     parity, are logged and left out
    * @throws DiskFullException if no group has space
    */
-  Map<Extent, Extent> write(List<Extent> members, Target target, Throttle throttle)
+  Map<Extent, Extent> write(List<Extent> blobs, Target target, Throttle throttle)
       throws IOException;
 
   /** Reads the table of a pack, which begins at the offset of the pack's owner. */
-  List<Member> members(Extent pack, int tableOffset) throws IOException;
+  List<Blob> blobs(Extent pack, int tableOffset) throws IOException;
 }

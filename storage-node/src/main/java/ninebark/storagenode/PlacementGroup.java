@@ -120,12 +120,12 @@ public record PlacementGroup(
 
   /** Returns this group while position {@code shard} moves to another disk. */
   public PlacementGroup withMove(int shard, DiskId to) {
-    var members = new ArrayList<>(disks);
-    var from = members.set(shard, to);
+    var holders = new ArrayList<>(disks);
+    var from = holders.set(shard, to);
     var newHandoffDisks = new TreeMap<>(handoffDisks);
     newHandoffDisks.remove(shard, to);
     return new PlacementGroup(
-        id, scheme, members, Optional.of(new PositionMove(shard, from)), newHandoffDisks, missing);
+        id, scheme, holders, Optional.of(new PositionMove(shard, from)), newHandoffDisks, missing);
   }
 
   /**
@@ -133,14 +133,14 @@ public record PlacementGroup(
    * the failed disk, so the position is unverified until its shards are repaired.
    */
   public PlacementGroup withReplacement(int shard, DiskId to) {
-    var members = new ArrayList<>(disks);
-    members.set(shard, to);
+    var holders = new ArrayList<>(disks);
+    holders.set(shard, to);
     var newHandoffDisks = new TreeMap<>(handoffDisks);
     newHandoffDisks.remove(shard, to);
     return new PlacementGroup(
         id,
         scheme,
-        members,
+        holders,
         moving.filter(move -> move.shard() != shard),
         newHandoffDisks,
         missing.withUnverified(ShardSet.of(shard)));

@@ -27,7 +27,7 @@ public record StripeOwner(
     return (long) number << PART_SHIFT;
   }
 
-  /** Returns the owner of a pack. The table at {@code tableOffset} names the members' owners. */
+  /** Returns the owner of a pack. The table at {@code tableOffset} names the blobs' owners. */
   public static StripeOwner ofPack(int tableOffset) {
     return new StripeOwner(PACK_BUCKET, "", 0, tableOffset);
   }

@@ -76,7 +76,7 @@ public interface Stripes {
   Stripes with(DataCipher cipher);
 
   /**
-   * Erases the shards of these stripes, and the whole pack of a member. Skips offline disks;
+   * Erases the shards of these stripes, and the whole pack of a blob. Skips offline disks;
    * scrubbing finds the shards left there. Skips remote extents, whose packs are pruned by their
    * tier.
    */

@@ -45,7 +45,7 @@ class ClusterPackingTest {
   private static final WorkCosts SMALL =
       new WorkCosts(Scheme.rs(5, 4), Scheme.rs(7, 5), 32 << 10, 17_000);
 
-  private static final int SMALL_MEMBERS = 13;
+  private static final int SMALL_BLOBS = 13;
 
   @ParameterizedTest
   @CsvSource({"1, 8, 3, 4, 4, 260000", "3, 24, 4, 7, 5, 450000", "9, 108, 4, 7, 5, 410000"})
@@ -95,7 +95,7 @@ class ClusterPackingTest {
   @Test
   void the_gateway_writes_the_packs_while_nodes_may_still_run_the_previous_release()
       throws IOException {
-    int objects = 3 * SMALL_MEMBERS;
+    int objects = 3 * SMALL_BLOBS;
     try (var cluster = new PackingCluster(3, 24, SMALL, objects, 1)) {
 
       cluster.reencode(cluster.index);
@@ -114,7 +114,7 @@ class ClusterPackingTest {
   @ValueSource(ints = {3, 9, 18})
   void every_node_writes_four_packs_at_the_same_time(int nodes) throws IOException {
     int packs = Packs.PACKS_PER_WRITER * nodes;
-    try (var cluster = new PackingCluster(nodes, 12 * nodes, SMALL, packs * SMALL_MEMBERS)) {
+    try (var cluster = new PackingCluster(nodes, 12 * nodes, SMALL, packs * SMALL_BLOBS)) {
       var arrived = new CountDownLatch(packs);
       cluster.arrival =
           (_, task) -> {
@@ -127,14 +127,14 @@ class ClusterPackingTest {
 
       assertThat(cluster.packsByNode).hasSize(nodes);
       assertThat(cluster.packsByNode.values()).containsOnly(Packs.PACKS_PER_WRITER);
-      assertThat(cluster.collectGarbage()).isEqualTo((long) packs * SMALL_MEMBERS);
+      assertThat(cluster.collectGarbage()).isEqualTo((long) packs * SMALL_BLOBS);
     }
   }
 
   @Test
   void packing_goes_on_after_a_node_and_then_the_leader_have_died() throws IOException {
     int packs = 20;
-    try (var cluster = new PackingCluster(3, 24, SMALL, packs * SMALL_MEMBERS)) {
+    try (var cluster = new PackingCluster(3, 24, SMALL, packs * SMALL_BLOBS)) {
       cluster.arrival =
           (node, task) -> {
             var result = task.call();
@@ -171,7 +171,7 @@ class ClusterPackingTest {
       assertThat(cluster.packsByNode.values().stream().mapToInt(count -> count).sum())
           .as("the committed packs are not written again")
           .isEqualTo(packs / 2);
-      assertThat(cluster.collectGarbage()).isEqualTo((long) packs * SMALL_MEMBERS);
+      assertThat(cluster.collectGarbage()).isEqualTo((long) packs * SMALL_BLOBS);
       ExpectedLedger.check(cluster.index);
     }
   }

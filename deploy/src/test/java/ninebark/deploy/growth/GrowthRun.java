@@ -78,10 +78,10 @@ public final class GrowthRun implements Callable<Findings> {
   /** As many fill a pack as objects of 1 MiB do at the real size. */
   static final int OBJECT_BYTES = 17_000;
 
-  private static final int MEMBERS_PER_PACK = 18;
+  private static final int BLOBS_PER_PACK = 18;
 
   /** The objects that wait for re-encoding, and the shards that are lost, at every size. */
-  static final int UNPACKED_OBJECTS = MEMBERS_PER_PACK;
+  static final int UNPACKED_OBJECTS = BLOBS_PER_PACK;
 
   static final int REPAIRED_SHARDS = 8;
 
@@ -168,10 +168,10 @@ public final class GrowthRun implements Callable<Findings> {
     } finally {
       stop();
     }
-    // So few members are deleted that compaction rewrites no pack, however full the disks look.
+    // So few blobs are deleted that compaction rewrites no pack, however full the disks look.
     var data =
         new ComputedStripes.Size(
-            OBJECT_BYTES, MEMBERS_PER_PACK, 1, (long) PACKS * size, UNPACKED_OBJECTS);
+            OBJECT_BYTES, BLOBS_PER_PACK, 1, (long) PACKS * size, UNPACKED_OBJECTS);
     stripes =
         AgedStore.fill(
             config.data(), config, BUCKET, data, (long) INLINE_OBJECTS * size, CONTAINERS * size);

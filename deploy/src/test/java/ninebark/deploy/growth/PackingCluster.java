@@ -374,7 +374,7 @@ final class PackingCluster implements DiskTasks, AutoCloseable {
     stripes.close();
   }
 
-  /** A hard disk for new packs. Their members are zeros, so it keeps only what follows those. */
+  /** A hard disk for new packs. Their blobs are zeros, so it keeps only what follows those. */
   private record SparseDisk(DiskId id, Map<ShardKey, Shard> shards) implements ShardDisk {
     private static final MemorySegment ZEROS = Arena.global().allocate(5 << 20);
 

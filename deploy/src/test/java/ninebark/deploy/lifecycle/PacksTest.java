@@ -22,7 +22,7 @@ class PacksTest {
   private final StoredObjects objects = new StoredObjects();
 
   @Test
-  void the_space_of_deleted_members_returns_and_the_others_stay_readable() throws Exception {
+  void the_space_of_deleted_blobs_returns_and_the_others_stay_readable() throws Exception {
     try (var store = TestStore.start(folder.resolve("data"), "garbage-collection: {grace: 0 s}");
         var s3 = store.client()) {
       s3.createBucket(r -> r.bucket(StoredObjects.BUCKET));

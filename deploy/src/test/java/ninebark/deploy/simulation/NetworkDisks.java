@@ -71,7 +71,7 @@ final class NetworkDisks implements Disks {
    * One in so many reads for a pack is wrong in the same way. The pack then has valid checksums and
    * parity, and an object would be lost if it were committed.
    */
-  private static final int WRONG_MEMBER_ODDS = 25;
+  private static final int WRONG_BLOB_ODDS = 25;
 
   /** The time that a drive takes. */
   static final class Device implements TimedFiles.Device {
@@ -450,7 +450,7 @@ final class NetworkDisks implements Disks {
       if (isWrongSum
           || (writesPack
               && task instanceof DiskTask.Fetch
-              && random.nextInt(WRONG_MEMBER_ODDS) == 0)) {
+              && random.nextInt(WRONG_BLOB_ODDS) == 0)) {
         int at = random.nextInt(task.outputBytes());
         output.set(ValueLayout.JAVA_BYTE, at, (byte) ~output.get(ValueLayout.JAVA_BYTE, at));
         gotWrongSum |= isWrongSum;

@@ -58,7 +58,7 @@ enum PlantedFault {
       "NumbersRow.encode(key, count | CROSS_PARTITION)",
       "NumbersRow.encode(key, count)"),
 
-  /** A pack is erased with the first member that is deleted. */
+  /** A pack is erased with the first blob that is deleted. */
   ERASED_PACK(
       "metadata/src/main/java/ninebark/metadata/state/GarbageQueue.java",
       "if (count == seen) {",

@@ -24,7 +24,7 @@ import ninebark.storagenode.provider.ReadRefusedException;
 public final class AuthenticVersions {
   private static final int MAX_REMEMBERED = 4_096;
 
-  /** A lost pack may have thousands of members, which need not each cause a listing. */
+  /** A lost pack may have thousands of blobs, which need not each cause a listing. */
   private static final Duration MISSING_TIME = Duration.ofSeconds(10);
 
   private final Provider provider;

@@ -24,7 +24,7 @@ public record CatalogEntry(CatalogKey key, Item item) {
    *
    * @param stripe empty for a short body, which the index stores
    */
-  public record Member(PackRange range, Optional<StoredForm> stripe) {
+  public record Blob(PackRange range, Optional<StoredForm> stripe) {
     /** Returns the extent of a stripe in the archive of a tier. */
     public Extent in(String tier) {
       return Extent.remote(
@@ -43,16 +43,16 @@ public record CatalogEntry(CatalogKey key, Item item) {
 
   /** The content of an entry. */
   public sealed interface Item {
-    default List<Member> members() {
+    default List<Blob> blobs() {
       return List.of();
     }
 
-    /** An object. If it has parts, they have the members. */
-    record Version(ObjectInfo info, List<Member> members) implements Item {}
+    /** An object. If it has parts, they have the blobs. */
+    record Version(ObjectInfo info, List<Blob> blobs) implements Item {}
 
-    record Part(VersionId version, PartInfo info, List<Member> members) implements Item {}
+    record Part(VersionId version, PartInfo info, List<Blob> blobs) implements Item {}
 
-    record Annotation(VersionId version, AnnotationInfo info, List<Member> members)
+    record Annotation(VersionId version, AnnotationInfo info, List<Blob> blobs)
         implements Item {}
 
     record Marker(VersionId version, Instant lastModified) implements Item {}
@@ -65,6 +65,6 @@ public record CatalogEntry(CatalogKey key, Item item) {
 
     /** Some extents of a large version that is still being uploaded; see {@link LargeUploads}. */
     @Since(2)
-    record Piece(List<Member> members) implements Item {}
+    record Piece(List<Blob> blobs) implements Item {}
   }
 }

@@ -345,12 +345,12 @@ public final class Chains {
         && (later.hasNewPacks() || !failed.hasNewPacks());
   }
 
-  private Step step(StoredManifest stored, ManifestSummary summary, List<Chain> members) {
-    members.forEach(chain -> chain.oldest = summary);
-    if (members.stream().anyMatch(Chain::isVerified) && abandoned.size() < MAX_ABANDONED) {
+  private Step step(StoredManifest stored, ManifestSummary summary, List<Chain> blobs) {
+    blobs.forEach(chain -> chain.oldest = summary);
+    if (blobs.stream().anyMatch(Chain::isVerified) && abandoned.size() < MAX_ABANDONED) {
       abandoned.addAll(stored.manifest().abandoned());
     }
-    return new Step(stored, summary, members);
+    return new Step(stored, summary, blobs);
   }
 
   private StoredManifest readUnlinked(Instant time, int keyVersion) throws IOException {

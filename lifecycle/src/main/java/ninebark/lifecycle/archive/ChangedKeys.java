@@ -205,7 +205,7 @@ final class ChangedKeys {
       var item = archived.next().orElseThrow().item();
       difference -= digest(item);
       isRetired |=
-          item.members().stream().anyMatch(member -> retired.contains(member.range().pack()));
+          item.blobs().stream().anyMatch(blob -> retired.contains(blob.range().pack()));
     }
     boolean differs = difference != 0 || isRetired;
     scanBytes += differs ? bytes : 0;
@@ -225,7 +225,7 @@ final class ChangedKeys {
   }
 
   /**
-   * Returns the digest of an item without its members. Parts never change, so they are only
+   * Returns the digest of an item without its blobs. Parts never change, so they are only
    * counted.
    */
   private static long digest(Item item) {

@@ -72,8 +72,8 @@ public final class DigestCheck {
         // A page cannot reference packs that were written after it.
         catalog.readOnlyFrom(isInScope);
         for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-          for (var member : entry.get().item().members()) {
-            check(member.range(), isInScope);
+          for (var blob : entry.get().item().blobs()) {
+            check(blob.range(), isInScope);
           }
         }
       }

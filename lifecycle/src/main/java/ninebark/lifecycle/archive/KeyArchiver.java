@@ -12,7 +12,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.metadata.BucketId;
 import ninebark.metadata.Content;
 import ninebark.metadata.ObjectInfo;
@@ -38,7 +38,7 @@ final class KeyArchiver {
   private static final Logger LOG = LoggerFactory.getLogger(KeyArchiver.class);
   private static final int PAGE = 1_000;
 
-  /** Further members of one key are uploaded again. */
+  /** Further blobs of one key are uploaded again. */
   private static final long MAX_KNOWN = Runtime.getRuntime().maxMemory() / 4096;
 
   private final ArchiveSource source;
@@ -50,12 +50,12 @@ final class KeyArchiver {
   private final LargeUploads uploads;
 
   /**
-   * The archived members of the current key: stripes by their encryption id, short bodies by their
+   * The archived blobs of the current key: stripes by their encryption id, short bodies by their
    * digest.
    */
   private final Map<String, PackRange> known = new HashMap<>();
 
-  /** The members of the current piece of a large version, by their encryption ids. */
+  /** The blobs of the current piece of a large version, by their encryption ids. */
   private final Map<StripeId, PackRange> piece = new HashMap<>();
 
   /** The result of archiving a key. */
@@ -189,21 +189,21 @@ final class KeyArchiver {
           return false;
         }
         long began = System.nanoTime();
-        var members = new ArrayList<Member>();
+        var blobs = new ArrayList<Blob>();
         for (var extent : some) {
-          members.add(memberOf(extent));
+          blobs.add(blobOf(extent));
         }
-        pieces.add(part, first, members, System.nanoTime() - began);
+        pieces.add(part, first, blobs, System.nanoTime() - began);
       }
     }
     return true;
   }
 
-  private void usePiece(List<Member> members) {
+  private void usePiece(List<Blob> blobs) {
     piece.clear();
-    members.stream()
-        .filter(member -> isUsable(member.range()))
-        .forEach(member -> piece.put(member.stripe().orElseThrow().encryptionId(), member.range()));
+    blobs.stream()
+        .filter(blob -> isUsable(blob.range()))
+        .forEach(blob -> piece.put(blob.stripe().orElseThrow().encryptionId(), blob.range()));
   }
 
   private boolean isUsable(PackRange range) {
@@ -265,7 +265,7 @@ final class KeyArchiver {
             .map(info -> uploads.piecesOf(key, info));
     run.add(
         new CatalogEntry(
-            key, new Item.Version(object.info(), members(object.content(), pieces, 0))));
+            key, new Item.Version(object.info(), blobs(object.content(), pieces, 0))));
     if (object.content() instanceof Content.Parts parts) {
       addParts(key, id, parts, pieces);
     }
@@ -281,7 +281,7 @@ final class KeyArchiver {
           new CatalogEntry(
               key,
               new Item.Annotation(
-                  id, annotation.info(), members(annotation.content(), Optional.empty(), 0))));
+                  id, annotation.info(), blobs(annotation.content(), Optional.empty(), 0))));
     }
   }
 
@@ -294,8 +294,8 @@ final class KeyArchiver {
         throw changed();
       }
       for (var info : page) {
-        var members = members(contentOf(parts, info), pieces, info.number());
-        run.add(new CatalogEntry(key, new Item.Part(id, info, members)));
+        var blobs = blobs(contentOf(parts, info), pieces, info.number());
+        run.add(new CatalogEntry(key, new Item.Part(id, info, blobs)));
       }
       count += page.size();
       after = page.getLast().number();
@@ -319,23 +319,23 @@ final class KeyArchiver {
       return;
     }
     while (known.size() < MAX_KNOWN && archived.peek().isPresent()) {
-      for (var member : archived.next().orElseThrow().item().members()) {
-        var range = member.range();
+      for (var blob : archived.next().orElseThrow().item().blobs()) {
+        var range = blob.range();
         known.put(
-            member.stripe().map(form -> form.encryptionId().toString()).orElse(range.sha256()),
+            blob.stripe().map(form -> form.encryptionId().toString()).orElse(range.sha256()),
             range);
       }
     }
   }
 
-  private List<Member> members(Content content, Optional<LargeUploads.Pieces> pieces, int part)
+  private List<Blob> blobs(Content content, Optional<LargeUploads.Pieces> pieces, int part)
       throws IOException {
-    var members = new ArrayList<Member>();
+    var blobs = new ArrayList<Blob>();
     switch (content) {
       case Content.Inline(var bytes) -> {
         var range = known.isEmpty() ? null : known.get(Sha256.hex(bytes));
-        members.add(
-            new Member(
+        blobs.add(
+            new Blob(
                 range == null || retired.contains(range.pack()) ? packs.add(bytes) : range,
                 Optional.empty()));
       }
@@ -344,12 +344,12 @@ final class KeyArchiver {
           if (at % LargeUploads.PIECE_EXTENTS == 0) {
             usePiece(pieces.isPresent() ? pieces.get().find(part, at) : List.of());
           }
-          members.add(memberOf(extents.get(at)));
+          blobs.add(blobOf(extents.get(at)));
         }
       }
       case Content.Parts _ -> {}
     }
-    return members;
+    return blobs;
   }
 
   private Optional<PackRange> find(Extent extent) {
@@ -359,13 +359,13 @@ final class KeyArchiver {
   }
 
   /** Uploads an extent, unless the archive has it. */
-  private Member memberOf(Extent extent) throws IOException {
+  private Blob blobOf(Extent extent) throws IOException {
     var found = find(extent);
     var range =
         found.isEmpty()
             ? packs.add(read(extent))
             : isUsable(found.get()) ? found.get() : packs.add(readEither(extent, found.get()));
-    return new Member(range, Optional.of(StoredForm.of(extent)));
+    return new Blob(range, Optional.of(StoredForm.of(extent)));
   }
 
   /** Reads from the store, or else from a retired pack, which may have the last copy. */

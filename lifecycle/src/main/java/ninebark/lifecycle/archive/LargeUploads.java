@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.metadata.ObjectInfo;
 
 /**
@@ -48,7 +48,7 @@ final class LargeUploads {
   private final Set<String> begun;
   private final Map<String, Integer> earlierParts;
   private final Map<String, Integer> parts = new HashMap<>();
-  private final NavigableMap<CatalogKey, List<Member>> added = new TreeMap<>();
+  private final NavigableMap<CatalogKey, List<Blob>> added = new TreeMap<>();
   private long uploadedBytes;
   private long uploadNanos;
 
@@ -133,14 +133,14 @@ final class LargeUploads {
           prefix + HexFormat.of().toHexDigits(part) + HexFormat.of().toHexDigits(firstExtent));
     }
 
-    /** Returns the members of a piece; none if it was not uploaded. */
-    List<Member> find(int part, int firstExtent) throws IOException {
+    /** Returns the blobs of a piece; none if it was not uploaded. */
+    List<Blob> find(int part, int firstExtent) throws IOException {
       var key = keyOf(part, firstExtent);
       if (added.containsKey(key) || earlier.isEmpty()) {
         return added.getOrDefault(key, List.of());
       }
       earlier.get().select(key, key);
-      return earlier.get().next().map(entry -> entry.item().members()).orElse(List.of());
+      return earlier.get().next().map(entry -> entry.item().blobs()).orElse(List.of());
     }
 
     /** Each version gets its share of the round, and at least one piece, so that none starves. */
@@ -156,9 +156,9 @@ final class LargeUploads {
     /**
      * @param nanos the time that the upload took
      */
-    void add(int part, int firstExtent, List<Member> members, long nanos) {
-      added.put(keyOf(part, firstExtent), members);
-      uploadedBytes += members.stream().mapToLong(member -> member.range().length()).sum();
+    void add(int part, int firstExtent, List<Blob> blobs, long nanos) {
+      added.put(keyOf(part, firstExtent), blobs);
+      uploadedBytes += blobs.stream().mapToLong(blob -> blob.range().length()).sum();
       uploadNanos += nanos;
     }
 

@@ -254,7 +254,7 @@ public final class ManifestWriter {
     keep = Optional.of(retention);
   }
 
-  /** Archives the members of these packs again, so that later manifests do not need the packs. */
+  /** Archives the blobs of these packs again, so that later manifests do not need the packs. */
   public void retire(Set<StripeId> packs) {
     retired = Set.copyOf(packs);
     needsScan |= !packs.isEmpty();

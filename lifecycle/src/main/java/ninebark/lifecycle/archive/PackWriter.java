@@ -24,7 +24,7 @@ final class PackWriter {
   private static final int FULL_BYTES =
       Math.clamp(Runtime.getRuntime().maxMemory() / 24, PIECE_BYTES, MAX_BYTES);
 
-  /** Short members are joined, because the HTTP client takes a buffer for each array. */
+  /** Short blobs are joined, because the HTTP client takes a buffer for each array. */
   private static final int CHUNK_BYTES = 128 << 10;
 
   private final Archive archive;

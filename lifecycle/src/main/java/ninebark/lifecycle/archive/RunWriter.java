@@ -57,7 +57,7 @@ final class RunWriter {
   void add(CatalogEntry entry) throws IOException {
     page.add(entry);
     entryCount++;
-    entry.item().members().forEach(member -> tables.getFirst().reference(member.range()));
+    entry.item().blobs().forEach(blob -> tables.getFirst().reference(blob.range()));
     pageBytes += ENTRY.encode(entry).length;
     if (pageBytes >= limits.pageBytes()) {
       endPage();

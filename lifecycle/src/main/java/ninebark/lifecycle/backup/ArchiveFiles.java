@@ -16,7 +16,7 @@ import java.util.function.Function;
 import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.StoreSettings;
 import ninebark.metadata.EncryptionHeaders;
@@ -33,8 +33,8 @@ public final class ArchiveFiles {
   private final StoreSettings settings;
   private final Map<String, byte[]> kmsSecrets;
 
-  /** The newest version of a key, with the members of all its parts. */
-  public record CurrentObject(String bucket, ObjectInfo info, List<Member> members) {
+  /** The newest version of a key, with the blobs of all its parts. */
+  public record CurrentObject(String bucket, ObjectInfo info, List<Blob> blobs) {
     public String name() {
       return bucket + "/" + info.key();
     }
@@ -79,12 +79,12 @@ public final class ArchiveFiles {
     Optional<CurrentObject> newest = Optional.empty();
     while (catalog.peek().filter(entry -> entry.key().equals(key)).isPresent()) {
       switch (catalog.next().orElseThrow().item()) {
-        case Item.Version(var info, var members) ->
-            newest = Optional.of(new CurrentObject(bucket, info, new ArrayList<>(members)));
+        case Item.Version(var info, var blobs) ->
+            newest = Optional.of(new CurrentObject(bucket, info, new ArrayList<>(blobs)));
         case Item.Part part ->
             newest
                 .filter(object -> object.info.version().equals(part.version()))
-                .ifPresent(object -> object.members.addAll(part.members()));
+                .ifPresent(object -> object.blobs.addAll(part.blobs()));
         case Item.Marker _, Item.Removed _ -> newest = Optional.empty();
         case Item.Unreadable _ -> {
           problems.accept(bucket + "/" + key.key() + ": the store could not read a version");
@@ -129,8 +129,8 @@ public final class ArchiveFiles {
 
   private void decode(CurrentObject object, OutputStream out) throws IOException {
     var cipher = cipherOf(object.info);
-    for (var member : object.members) {
-      out.write(member.decode(cipher, archive.read(member.range())));
+    for (var blob : object.blobs) {
+      out.write(blob.decode(cipher, archive.read(blob.range())));
     }
   }
 

@@ -303,7 +303,7 @@ final class BackupWriter {
 
     /**
      * Records a base that {@linkplain BackupState#adopted needs a check}, and returns it. A tier
-     * needs none, because it reads each member back before it relies on it.
+     * needs none, because it reads each blob back before it relies on it.
      */
     private Optional<StoredManifest> adopt(
         Optional<StoredManifest> base, Optional<StoredManifest> head) throws IOException {

@@ -18,7 +18,7 @@ import ninebark.lifecycle.archive.Archive;
 import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.lifecycle.archive.Manifest;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.metadata.EncryptionHeaders;
@@ -66,8 +66,8 @@ final class ContentCheck implements AutoCloseable {
   /** The bytes of objects that the newest manifest needs in each pack. */
   private final PackSizes liveBytes = new PackSizes();
 
-  /** Members for the trial restore, in an order that differs with each check. */
-  private final NavigableMap<UUID, Member> sample = new TreeMap<>();
+  /** Blobs for the trial restore, in an order that differs with each check. */
+  private final NavigableMap<UUID, Blob> sample = new TreeMap<>();
 
   /** The start of this check, or of the interrupted check that it continues. */
   private final Instant began;
@@ -228,7 +228,7 @@ final class ContentCheck implements AutoCloseable {
         catalog.select(each.bucket().id(), "");
         for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
           if (archive.isTier()) {
-            checkMembers(entry.get().item(), kept);
+            checkBlobs(entry.get().item(), kept);
           }
           checkItem(name + entry.get().key().key(), entry.get().item(), listed);
         }
@@ -255,15 +255,15 @@ final class ContentCheck implements AutoCloseable {
   }
 
   /**
-   * Compares members with their digests. A tier can have packs that no kept manifest names as new,
+   * Compares blobs with their digests. A tier can have packs that no kept manifest names as new,
    * because the index still points into the packs of a manifest that the provider has lost.
    */
-  private void checkMembers(Item item, PackSizes kept) throws IOException {
-    for (var member : item.members()) {
-      var pack = member.range().pack();
+  private void checkBlobs(Item item, PackSizes kept) throws IOException {
+    for (var blob : item.blobs()) {
+      var pack = blob.range().pack();
       if (isDue(pack) && (archive.hasReplacedKey(pack) || !kept.contains(pack))) {
         try {
-          var _ = archive.read(member.range());
+          var _ = archive.read(blob.range());
         } catch (DamagedObjectException lost) {
           reportDamaged(pack, lost);
         }
@@ -273,20 +273,20 @@ final class ContentCheck implements AutoCloseable {
 
   private void checkItem(String name, Item item, PackSizes listed) {
     versionCount += item instanceof Item.Version || item instanceof Item.Marker ? 1 : 0;
-    for (var member : item.members()) {
-      var pack = member.range().pack();
-      liveBytes.merge(pack, member.range().length(), Long::sum);
+    for (var blob : item.blobs()) {
+      var pack = blob.range().pack();
+      liveBytes.merge(pack, blob.range().length(), Long::sum);
       if (!listed.contains(pack)) {
         damaged.put(pack, 0);
       }
     }
-    if (item.members().stream().anyMatch(member -> damaged.contains(member.range().pack()))) {
+    if (item.blobs().stream().anyMatch(blob -> damaged.contains(blob.range().pack()))) {
       transcript.problem(
           name + ": needs a damaged pack; it is uploaded again if this store can read it");
-    } else if (item instanceof Item.Version(var info, var members)
-        && !members.isEmpty()
+    } else if (item instanceof Item.Version(var info, var blobs)
+        && !blobs.isEmpty()
         && EncryptionHeaders.among(info.headers()).isEmpty()) {
-      sample.put(UUID.randomUUID(), members.getLast());
+      sample.put(UUID.randomUUID(), blobs.getLast());
       if (sample.size() > SAMPLE_COUNT) {
         sample.pollLastEntry();
       }
@@ -294,11 +294,11 @@ final class ContentCheck implements AutoCloseable {
   }
 
   private void restoreSample() throws IOException {
-    for (var member : sample.values()) {
+    for (var blob : sample.values()) {
       try {
-        var _ = member.decode(archive.cipher(), archive.read(member.range()));
+        var _ = blob.decode(archive.cipher(), archive.read(blob.range()));
       } catch (DamagedObjectException | WrongKeyException lost) {
-        reportDamaged(member.range().pack(), lost);
+        reportDamaged(blob.range().pack(), lost);
       }
     }
   }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.metadata.Command;
 import ninebark.metadata.Reply;
 import ninebark.metadata.VersionState;
@@ -53,14 +53,14 @@ final class DataRepair {
         });
   }
 
-  /** Takes those members that are unreadable here. */
-  void offer(List<Member> members) throws IOException {
-    for (var member : members) {
-      var lost = member.stripe().map(unreadable::remove);
+  /** Takes those blobs that are unreadable here. */
+  void offer(List<Blob> blobs) throws IOException {
+    for (var blob : blobs) {
+      var lost = blob.stripe().map(unreadable::remove);
       if (lost.isPresent()) {
         var move =
             new Command.ExtentMove(
-                lost.get().reference(), List.of(lost.get().extent()), version.store(member, bytes));
+                lost.get().reference(), List.of(lost.get().extent()), version.store(blob, bytes));
         if (!move.to().equals(move.from())) {
           var _ =
               version.submit(

@@ -54,7 +54,7 @@ final class ReplayedTwins {
 
   /** Returns the twin of the version that was noted last. */
   Optional<ObjectInfo> find(Item.Version saved) throws IOException {
-    var form = saved.members().stream().findFirst().flatMap(member -> member.stripe());
+    var form = saved.blobs().stream().findFirst().flatMap(blob -> blob.stripe());
     if (replayed.periods().isEmpty() || form.isEmpty()) {
       return Optional.empty();
     }

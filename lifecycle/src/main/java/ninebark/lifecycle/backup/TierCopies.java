@@ -66,13 +66,13 @@ final class TierCopies {
       return VersionImport.RemoteData.NONE;
     }
     var copies = tier.copiesOf(key);
-    return members -> {
+    return blobs -> {
       List<Extent> found =
-          members.stream().flatMap(member -> member.stripe().map(copies::get).stream()).toList();
-      if (found.size() < members.size()) {
+          blobs.stream().flatMap(blob -> blob.stripe().map(copies::get).stream()).toList();
+      if (found.size() < blobs.size()) {
         return Optional.empty();
       }
-      if (!areIntact(tier.archive, found, members)) {
+      if (!areIntact(tier.archive, found, blobs)) {
         damagedCount++;
         return Optional.empty();
       }
@@ -80,11 +80,11 @@ final class TierCopies {
     };
   }
 
-  private boolean areIntact(Archive tier, List<Extent> copies, List<CatalogEntry.Member> members)
+  private boolean areIntact(Archive tier, List<Extent> copies, List<CatalogEntry.Blob> blobs)
       throws IOException {
     for (int at = 0; at < copies.size(); at++) {
       var range = PackRange.of(copies.get(at));
-      if (!range.sha256().equals(members.get(at).range().sha256())) {
+      if (!range.sha256().equals(blobs.get(at).range().sha256())) {
         return false;
       }
       if (verifies) {
@@ -119,7 +119,7 @@ final class TierCopies {
         copies = new HashMap<>();
         catalog.select(new BucketId(key.bucket()), key.key());
         for (var entry = next(key); entry.isPresent(); entry = next(key)) {
-          entry.get().item().members().forEach(this::add);
+          entry.get().item().blobs().forEach(this::add);
         }
       }
       return copies;
@@ -129,9 +129,9 @@ final class TierCopies {
       return catalog.nextIf(entry -> entry.key().equals(key));
     }
 
-    private void add(CatalogEntry.Member member) {
-      if (packs.find(member.range().pack()).orElse(0) >= member.range().end()) {
-        member.stripe().ifPresent(form -> copies.put(form, member.in(tier)));
+    private void add(CatalogEntry.Blob blob) {
+      if (packs.find(blob.range().pack()).orElse(0) >= blob.range().end()) {
+        blob.stripe().ifPresent(form -> copies.put(form, blob.in(tier)));
       }
     }
   }

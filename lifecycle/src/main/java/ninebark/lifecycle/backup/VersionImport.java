@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import ninebark.erasure.checksum.Sha256;
 import ninebark.lifecycle.archive.Catalog;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.metadata.Bucket;
 import ninebark.metadata.Command;
 import ninebark.metadata.Content;
@@ -47,15 +47,15 @@ record VersionImport(
 
   /** Returns verified stored bytes. */
   interface Bytes {
-    byte[] of(Member member) throws IOException;
+    byte[] of(Blob blob) throws IOException;
   }
 
   /** Finds stripes that stay in a remote tier, and may read them. Threads: one. */
   interface RemoteData {
     RemoteData NONE = _ -> Optional.empty();
 
-    /** Returns the extents of all these members; empty if they must be written to the disks. */
-    Optional<List<Extent>> find(List<Member> members) throws IOException;
+    /** Returns the extents of all these blobs; empty if they must be written to the disks. */
+    Optional<List<Extent>> find(List<Blob> blobs) throws IOException;
   }
 
   /** This store does not accept one version. */
@@ -72,10 +72,10 @@ record VersionImport(
   }
 
   /** Stores the bytes of an object without parts, and returns the command that makes it visible. */
-  Command.PutObject prepare(List<Member> members, Bytes bytes) throws IOException {
+  Command.PutObject prepare(List<Blob> blobs, Bytes bytes) throws IOException {
     return put(
         store(
-            members,
+            blobs,
             bytes,
             newOwner(),
             () -> RecoveryRecordFormat.encode(bucket, put(NOT_STORED_YET))));
@@ -129,7 +129,7 @@ record VersionImport(
                     content);
         var content =
             store(
-                part.members(),
+                part.blobs(),
                 bytes,
                 upload.ownerOfPart(bucket.id(), saved.number()),
                 () -> RecoveryRecordFormat.encode(bucket, create, put.apply(NOT_STORED_YET)));
@@ -199,7 +199,7 @@ record VersionImport(
       throws IOException {
     for (int count = 0; count < info.annotationCount(); count++) {
       var annotation = catalog.nextAnnotation(info);
-      repair.offer(annotation.members());
+      repair.offer(annotation.blobs());
       var saved = annotation.info();
       var here =
           target
@@ -227,7 +227,7 @@ record VersionImport(
                   Precondition.NONE);
       var content =
           store(
-              annotation.members(),
+              annotation.blobs(),
               bytes,
               newOwner(),
               () -> RecoveryRecordFormat.encode(bucket, put.apply(NOT_STORED_YET)));
@@ -316,7 +316,7 @@ record VersionImport(
   }
 
   /** Stores one stripe of a version that exists. */
-  List<Extent> store(Member stripe, Bytes bytes) throws IOException {
+  List<Extent> store(Blob stripe, Bytes bytes) throws IOException {
     return ((Content.Striped) store(List.of(stripe), bytes, newOwner(), () -> RecoveryRecord.NONE))
         .extents();
   }
@@ -327,12 +327,12 @@ record VersionImport(
   }
 
   private Content store(
-      List<Member> members, Bytes bytes, StripeOwner owner, Supplier<RecoveryRecord> record)
+      List<Blob> blobs, Bytes bytes, StripeOwner owner, Supplier<RecoveryRecord> record)
       throws IOException {
-    if (members.getFirst().stripe().isEmpty()) {
-      return new Content.Inline(bytes.of(members.getFirst()));
+    if (blobs.getFirst().stripe().isEmpty()) {
+      return new Content.Inline(bytes.of(blobs.getFirst()));
     }
-    var inTier = remote.find(members);
+    var inTier = remote.find(blobs);
     if (inTier.isPresent()) {
       return new Content.Striped(inTier.get());
     }
@@ -344,8 +344,8 @@ record VersionImport(
                 () ->
                     new IOException("storage class " + storageClass + ": is no longer available"));
     try (var writer = target.stripes().write(owner, kind)) {
-      for (var member : members) {
-        writer.copy(member.stripe().orElseThrow(), bytes.of(member));
+      for (var blob : blobs) {
+        writer.copy(blob.stripe().orElseThrow(), bytes.of(blob));
       }
       writer.setRecoveryRecord(record.get());
       return new Content.Striped(writer.finish());

@@ -11,7 +11,7 @@ import ninebark.lifecycle.archive.ArchiveFormat;
 import ninebark.lifecycle.archive.Catalog;
 import ninebark.lifecycle.archive.CatalogEntry;
 import ninebark.lifecycle.archive.CatalogEntry.Item;
-import ninebark.lifecycle.archive.CatalogEntry.Member;
+import ninebark.lifecycle.archive.CatalogEntry.Blob;
 import ninebark.lifecycle.archive.CatalogKey;
 import ninebark.lifecycle.archive.PackSizes;
 import ninebark.metadata.Bucket;
@@ -77,7 +77,7 @@ final class VersionRestore {
   private long supersededCount;
 
   @SuppressWarnings("ArrayRecordComponent")
-  private record Fetched(VersionImport version, List<Member> members, byte[] bytes) {}
+  private record Fetched(VersionImport version, List<Blob> blobs, byte[] bytes) {}
 
   /** Relates the archive to what one bucket has already. */
   private record Existing(SourceOrder order, ReplayedTwins twins) {}
@@ -230,9 +230,9 @@ final class VersionRestore {
     if (repairs) {
       repair.findUnreadable();
     }
-    repair.offer(saved.members());
+    repair.offer(saved.blobs());
     for (int part = 0; part < saved.info().partCount(); part++) {
-      repair.offer(catalog.nextPart(saved.info()).members());
+      repair.offer(catalog.nextPart(saved.info()).blobs());
     }
     return repair;
   }
@@ -361,7 +361,7 @@ final class VersionRestore {
       replaceTwin(version, saved, twin.get(), order);
     } else if (here.isPresent()) {
       resolveConflict(version, saved, here.get(), order);
-    } else if (saved.members().size() == 1 && info.annotationCount() == 0) {
+    } else if (saved.blobs().size() == 1 && info.annotationCount() == 0) {
       addToBatch(version, saved, remote);
     } else {
       write(version, saved, Optional.empty());
@@ -421,11 +421,11 @@ final class VersionRestore {
   private void addToBatch(
       VersionImport version, Item.Version saved, VersionImport.RemoteData remote)
       throws IOException, InterruptedException {
-    var member = saved.members().getFirst();
+    var blob = saved.blobs().getFirst();
     Optional<List<Extent>> inTier =
-        member.stripe().isPresent() ? remote.find(saved.members()) : Optional.empty();
-    var stored = inTier.isPresent() ? new byte[0] : read(member);
-    batch.add(new Fetched(version.with(_ -> inTier), saved.members(), stored));
+        blob.stripe().isPresent() ? remote.find(saved.blobs()) : Optional.empty();
+    var stored = inTier.isPresent() ? new byte[0] : read(blob);
+    batch.add(new Fetched(version.with(_ -> inTier), saved.blobs(), stored));
     batchBytes += stored.length;
     if (batch.size() == BATCH_COUNT || batchBytes >= BATCH_BYTES) {
       commitBatch();
@@ -435,11 +435,11 @@ final class VersionRestore {
   private void write(VersionImport version, Item.Version saved, Optional<VersionId> replaced)
       throws IOException, InterruptedException {
     commitBatch();
-    boolean hasParts = saved.members().isEmpty();
+    boolean hasParts = saved.blobs().isEmpty();
     Command<?> commit =
         hasParts
             ? version.prepareParts(catalog, this::read)
-            : version.prepare(saved.members(), this::read);
+            : version.prepare(saved.blobs(), this::read);
     if (replaced.isPresent()) {
       version.remove(replaced.get());
     }
@@ -450,8 +450,8 @@ final class VersionRestore {
     restoredCount++;
   }
 
-  private byte[] read(Member member) throws IOException {
-    return archive.read(member.range());
+  private byte[] read(Blob blob) throws IOException {
+    return archive.read(blob.range());
   }
 
   /** Returns the data of a version that stays in a remote tier. */
@@ -463,9 +463,9 @@ final class VersionRestore {
   }
 
   /** The stripes are read only in a recovery that verifies them, but their packs must exist. */
-  private Optional<List<Extent>> inThisTier(List<Member> members) throws IOException {
-    for (var member : members) {
-      var range = member.range();
+  private Optional<List<Extent>> inThisTier(List<Blob> blobs) throws IOException {
+    for (var blob : blobs) {
+      var range = blob.range();
       if (packs.find(range.pack()).orElse(0) < range.end()) {
         throw new DamagedObjectException(
             ArchiveFormat.name(range.pack()), "is missing or truncated");
@@ -474,7 +474,7 @@ final class VersionRestore {
         var _ = archive.read(range);
       }
     }
-    return Optional.of(members.stream().map(member -> member.in(tier.orElseThrow())).toList());
+    return Optional.of(blobs.stream().map(blob -> blob.in(tier.orElseThrow())).toList());
   }
 
   private String storageClass(ObjectInfo info) {
@@ -500,7 +500,7 @@ final class VersionRestore {
       for (int i = 0; i < commands.length; i++) {
         int at = i;
         var each = batch.get(at);
-        threads.start(() -> commands[at] = each.version.prepare(each.members, _ -> each.bytes));
+        threads.start(() -> commands[at] = each.version.prepare(each.blobs, _ -> each.bytes));
       }
       threads.finish();
     }

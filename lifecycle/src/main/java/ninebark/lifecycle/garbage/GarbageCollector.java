@@ -100,7 +100,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
     /**
      * Notes that garbage was erased, early or after its grace time.
      *
-     * @param bytes by how much the garbage queue shrank, including members of packs
+     * @param bytes by how much the garbage queue shrank, including blobs of packs
      */
     default void noteErasure(long bytes) {}
   }
@@ -360,7 +360,7 @@ public final class GarbageCollector implements Worker.Owner, AutoCloseable {
   private long erase(Index partition, List<Garbage> rows) throws IOException {
     List<Extent> extents = rows.stream().flatMap(row -> row.extents().stream()).toList();
     stripes.erase(extents);
-    // The rows do not list the members of packs that stay, but the queue counts them.
+    // The rows do not list the blobs of packs that stay, but the queue counts them.
     long queuedBytes = partition.query(new Query.CountGarbage()).bytes();
     partition.submit(new Command.RemoveGarbage(rows.stream().map(Garbage::id).toList()));
     early.noteErasure(Math.max(0, queuedBytes - partition.query(new Query.CountGarbage()).bytes()));

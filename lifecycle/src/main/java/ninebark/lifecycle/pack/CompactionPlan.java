@@ -7,17 +7,17 @@ import ninebark.storagenode.Packs;
 /**
  * Decides which packs one round of compaction rewrites. It is a pure function of the packs' use.
  *
- * <p>Rewriting a pack copies its live members to free its deleted ones, so it normally pays only
+ * <p>Rewriting a pack copies its live blobs to free its deleted ones, so it normally pays only
  * when more than half of the pack is deleted. On nearly full disks, space is worth more than
  * copying. The limit then falls to half of the average deleted share of all packs, so that the
  * emptiest packs go first and the limit sinks from round to round. The same limit applies to disks
  * that are filling up, until their {@linkplain #excessBytes excess} of deleted data is freed.
  *
- * @param memberBytes the stored length of the members of all packs
+ * @param blobBytes the stored length of the blobs of all packs
  * @param deletedBytes the part of it that is deleted
  * @param mergesSmall true if small packs are merged too
  */
-record CompactionPlan(long memberBytes, long deletedBytes, boolean mergesSmall) {
+record CompactionPlan(long blobBytes, long deletedBytes, boolean mergesSmall) {
   /** A pack is rewritten when more than this share of it is deleted. */
   private static final double MAX_DELETED = 0.5;
 
@@ -40,9 +40,9 @@ record CompactionPlan(long memberBytes, long deletedBytes, boolean mergesSmall) 
 
   enum Action {
     KEEP,
-    /** The live members are copied, to free the deleted ones. */
+    /** The live blobs are copied, to free the deleted ones. */
     REWRITE,
-    /** The members join those of other small packs. */
+    /** The blobs join those of other small packs. */
     MERGE
   }
 
@@ -51,18 +51,18 @@ record CompactionPlan(long memberBytes, long deletedBytes, boolean mergesSmall) 
    * @param needsSpace true if those disks are nearly full, or hold an excess of deleted data
    */
   Action actionFor(PackUse use, long fullPackBytes, boolean needsSpace) {
-    if (use.deletedBytes() > deletedLimit(needsSpace) * use.memberBytes()) {
+    if (use.deletedBytes() > deletedLimit(needsSpace) * use.blobBytes()) {
       return Action.REWRITE;
     }
     return mergesSmall
-            && use.memberBytes() < Math.min(fullPackBytes / SMALL_DIVISOR, Packs.SMALL_BYTES)
+            && use.blobBytes() < Math.min(fullPackBytes / SMALL_DIVISOR, Packs.SMALL_BYTES)
         ? Action.MERGE
         : Action.KEEP;
   }
 
   /** Returns the deleted share of a pack above which it is rewritten. */
   double deletedLimit(boolean needsSpace) {
-    double average = (double) deletedBytes / Math.max(1, memberBytes);
+    double average = (double) deletedBytes / Math.max(1, blobBytes);
     return needsSpace
         ? Math.clamp(average / 2, Ledger.QueuedPack.MIN_DELETED, MAX_DELETED)
         : MAX_DELETED;
@@ -77,7 +77,7 @@ record CompactionPlan(long memberBytes, long deletedBytes, boolean mergesSmall) 
   long excessBytes(double fill) {
     double filled = Math.min(1, (fill - FILLING) / (FULL - FILLING));
     double allowed = MAX_DELETED - filled * (MAX_DELETED - MAX_DELETED_WHEN_FULL);
-    return filled < 0 ? 0 : Math.max(0, deletedBytes - (long) (allowed * memberBytes));
+    return filled < 0 ? 0 : Math.max(0, deletedBytes - (long) (allowed * blobBytes));
   }
 
   /** Returns the bytes that may be copied onto some disks before the old packs are erased. */

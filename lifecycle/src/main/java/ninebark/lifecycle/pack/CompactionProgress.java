@@ -8,7 +8,7 @@ import ninebark.storagenode.Deadline;
  * Says whether the {@link PackCompactor} may soon free space, so that an upload to full disks knows
  * whether to wait.
  *
- * <p>The compactor finds deleted members only by a search over all packs. So waiting is worthwhile
+ * <p>The compactor finds deleted blobs only by a search over all packs. So waiting is worthwhile
  * while a search is due, and while the packs that the last search has found are being rewritten.
  * Both end after {@link #STALL_TIME} without progress, so that no upload waits for a compactor that
  * is stuck.
@@ -28,7 +28,7 @@ public final class CompactionProgress {
   /** A search that has begun, with the request that it answers. */
   record Search(Deadline request) {}
 
-  /** Ends the pause between two searches of nearly full disks, because members were deleted. */
+  /** Ends the pause between two searches of nearly full disks, because blobs were deleted. */
   public void requestSearch() {
     searchDue.set(Deadline.after(STALL_TIME));
   }

@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the space of deleted members by rewriting their packs, and merges small packs. It runs
+ * Frees the space of deleted blobs by rewriting their packs, and merges small packs. It runs
  * after each re-encoding, each minute while disks are filling up, and all the time while they are
  * nearly full. {@link PackSearch} finds the candidates, {@link CompactionPlan} chooses the packs,
  * and {@link CompactionProgress} shows uploads whether to wait for the space.
@@ -76,7 +76,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
   private final AtomicBoolean isRequested = new AtomicBoolean();
   private final AtomicLong deletedBytes = new AtomicLong();
 
-  /** Packs whose members were moved, as they were listed then. Garbage collection changes that. */
+  /** Packs whose blobs were moved, as they were listed then. Garbage collection changes that. */
   private final Set<PackUse> emptied = new HashSet<>();
 
   /** The pause after a search without result. */
@@ -229,7 +229,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
     if ((endsPass && deletedBytes.getAndSet(deleted) != deleted) || wereErased) {
       progress.noteProgress();
     }
-    // The copies of their members take room until these packs are erased.
+    // The copies of their blobs take room until these packs are erased.
     emptied.forEach(use -> places.get(use.pack().group()).room.addAndGet(-use.referencedBytes()));
     boolean isNeeded = places.values().stream().anyMatch(Place::needsSpace);
     var sparse = new HashMap<StripeId, PackUse>();
@@ -239,10 +239,10 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
             index,
             stripes,
             isUrgent ? Packs.Throttle.NONE : throttle,
-            member -> {
+            blob -> {
               progress.noteProgress();
-              copiedBytes.increment(member.extent().storedLength());
-              Optional.ofNullable(sparse.get(member.extent().stripe())).ifPresent(emptied::add);
+              copiedBytes.increment(blob.extent().storedLength());
+              Optional.ofNullable(sparse.get(blob.extent().stripe())).ifPresent(emptied::add);
             });
     choose(packs, places, mergesSmall && !isUrgent, rewrite, sparse);
     if (mergesSmall && rewrite.isFull() && packs instanceof PackSearch.InLedger) {
@@ -352,7 +352,7 @@ public final class PackCompactor implements Worker.Owner, AutoCloseable {
             groups.stream()
                 .map(group -> census.byGroup().getOrDefault(group.id(), PackSearch.Sums.ZERO))
                 .reduce(PackSearch.Sums.ZERO, PackSearch.Sums::plus);
-        var plan = new CompactionPlan(sums.memberBytes(), sums.deletedBytes(), mergesSmall);
+        var plan = new CompactionPlan(sums.blobBytes(), sums.deletedBytes(), mergesSmall);
         double fill = states.values().stream().mapToDouble(PackCompactor::fill).max().orElse(0);
         var place =
             new Place(

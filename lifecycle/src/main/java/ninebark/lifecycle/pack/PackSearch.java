@@ -24,18 +24,18 @@ import ninebark.storagenode.StripeId;
  *
  * <ul>
  *   <li>An index with one partition has the totals and the queue of the {@link Ledger}.
- *   <li>In a split index, each partition's ledger takes the members that another partition
+ *   <li>In a split index, each partition's ledger takes the blobs that another partition
  *       references for deleted. So the packs are listed, one {@link Window} in each round.
  *   <li>Without the ledger, all packs are listed in each round.
  * </ul>
  */
 sealed interface PackSearch {
-  /** The stored length of the members of some packs, and the part of it that is deleted. */
-  record Sums(long memberBytes, long deletedBytes) {
+  /** The stored length of the blobs of some packs, and the part of it that is deleted. */
+  record Sums(long blobBytes, long deletedBytes) {
     static final Sums ZERO = new Sums(0, 0);
 
     Sums plus(Sums other) {
-      return new Sums(memberBytes + other.memberBytes, deletedBytes + other.deletedBytes);
+      return new Sums(blobBytes + other.blobBytes, deletedBytes + other.deletedBytes);
     }
   }
 
@@ -49,7 +49,7 @@ sealed interface PackSearch {
         stillEmptied.add(use);
       } else {
         byGroup.merge(
-            use.pack().group(), new Sums(use.memberBytes(), use.deletedBytes()), Sums::plus);
+            use.pack().group(), new Sums(use.blobBytes(), use.deletedBytes()), Sums::plus);
       }
     }
   }
@@ -74,7 +74,7 @@ sealed interface PackSearch {
   }
 
   /**
-   * @param emptied packs whose members were moved, as they were listed then
+   * @param emptied packs whose blobs were moved, as they were listed then
    */
   Census count(Set<PackUse> emptied) throws IOException;
 
@@ -96,7 +96,7 @@ sealed interface PackSearch {
       var byGroup = new HashMap<GroupId, Sums>();
       for (var total : partition.query(new Query.ReadLedgerTotals()).groups()) {
         byGroup.merge(
-            total.group(), new Sums(total.memberBytes(), total.deletedBytes()), Sums::plus);
+            total.group(), new Sums(total.blobBytes(), total.deletedBytes()), Sums::plus);
       }
       var stillEmptied = new HashSet<PackUse>();
       for (var ids :

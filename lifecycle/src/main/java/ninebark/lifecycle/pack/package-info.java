@@ -1,7 +1,7 @@
 /**
  * Packs, the large stripes that hold the data of many objects. {@link
  * ninebark.lifecycle.pack.ReencodingWorker} moves data into packs when it is a day old, and {@link
- * ninebark.lifecycle.pack.PackCompactor} rewrites the packs whose members are mostly deleted.
+ * ninebark.lifecycle.pack.PackCompactor} rewrites the packs whose blobs are mostly deleted.
  *
  * <p>This package decides what is packed, and when. {@link ninebark.metadata.pack} moves the
  * extents in the index, and {@link ninebark.storagenode.Packs} writes the bytes.

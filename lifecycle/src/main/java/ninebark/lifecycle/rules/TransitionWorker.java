@@ -591,7 +591,7 @@ public final class TransitionWorker {
     }
 
     /**
-     * Copies the stored bytes into packs. A pack holds only this version, because all its members
+     * Copies the stored bytes into packs. A pack holds only this version, because all its blobs
      * must be committed by one command: garbage collection could erase it between two.
      */
     private List<Extent> copyOnNodes(List<Extent> from) throws IOException {
@@ -601,10 +601,10 @@ public final class TransitionWorker {
       }
       var target = Packs.Target.of(groups, false);
       var copies = new HashMap<Extent, Extent>();
-      for (var members : Packer.split(from, stripes.packs().capacity(target))) {
-        var written = stripes.packs().write(members, target, rate);
+      for (var blobs : Packer.split(from, stripes.packs().capacity(target))) {
+        var written = stripes.packs().write(blobs, target, rate);
         unreferenced.addAll(written.values());
-        if (written.size() < members.size()) {
+        if (written.size() < blobs.size()) {
           throw new IOException("some of its stripes cannot be read");
         }
         copies.putAll(written);

@@ -37,10 +37,10 @@ import ninebark.storagenode.provider.Provider;
 
 /**
  * Replaces local extents in the index by their uploaded copies, so that garbage collection frees
- * their shards. Each member is read back first. It is idempotent. Threads: one.
+ * their shards. Each blob is read back first. It is idempotent. Threads: one.
  */
 final class Offload {
-  private static final int BATCH_MEMBERS = 10_000;
+  private static final int BATCH_BLOBS = 10_000;
 
   /** So many moves fit into one command. */
   private static final int MAX_MOVES = 2_000;
@@ -124,7 +124,7 @@ final class Offload {
   private Map<Query.VersionName, Map<StoredForm, Extent>> nextBatch(
       Catalog catalog, BucketId bucket) throws IOException {
     var batch = new LinkedHashMap<Query.VersionName, Map<StoredForm, Extent>>();
-    for (int count = 0; count < BATCH_MEMBERS; ) {
+    for (int count = 0; count < BATCH_BLOBS; ) {
       var entry = catalog.nextIf(next -> next.key().bucket() == bucket.value());
       if (entry.isEmpty()) {
         break;
@@ -132,14 +132,14 @@ final class Offload {
       if (entry.get().item() instanceof Item.Version(var info, _)) {
         lock = info.lock();
       }
-      for (var member : entry.get().item().members()) {
-        if (member.stripe().isPresent() && host.takes(lock)) {
+      for (var blob : entry.get().item().blobs()) {
+        if (blob.stripe().isPresent() && host.takes(lock)) {
           var version =
               new Query.VersionName(
                   new ObjectKey(entry.get().key().key()), versionOf(entry.get().item()));
           batch
               .computeIfAbsent(version, _ -> new HashMap<>())
-              .put(member.stripe().get(), member.in(tier));
+              .put(blob.stripe().get(), blob.in(tier));
           count++;
         }
       }
@@ -189,7 +189,7 @@ final class Offload {
     return List.copyOf(moves.values());
   }
 
-  /** Reads the members back, neighbours in one request, and leaves out the packs that differ. */
+  /** Reads the blobs back, neighbours in one request, and leaves out the packs that differ. */
   private List<Move> verified(List<Move> moves) throws IOException {
     var sorted =
         moves.stream()
@@ -220,12 +220,12 @@ final class Offload {
       return neighbours.stream()
           .map(Move::to)
           .allMatch(
-              member -> {
+              blob -> {
                 var digest = Sha256.start();
-                digest.update(bytes, member.offset() - start.offset(), member.storedLength());
+                digest.update(bytes, blob.offset() - start.offset(), blob.storedLength());
                 return HexFormat.of()
                     .formatHex(digest.digest())
-                    .equals(member.requireRemote().sha256());
+                    .equals(blob.requireRemote().sha256());
               });
     } catch (DamagedObjectException _) {
       return false;

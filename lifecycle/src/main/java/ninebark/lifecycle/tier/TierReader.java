@@ -49,7 +49,7 @@ final class TierReader implements AutoCloseable {
   private final DamageLog damage;
   private final ReentrantLock sequential = new ReentrantLock();
 
-  /** Reads ahead for background work, which takes members in their order, and holds the lock. */
+  /** Reads ahead for background work, which takes blobs in their order, and holds the lock. */
   private final Archive archive;
 
   private volatile Optional<Deadline> offline = Optional.empty();

@@ -18,7 +18,7 @@ class ArchiveTest {
   private static final int RANGES_PER_READER = 300;
   private static final int RANGE_BYTES = 10_000;
 
-  /** A tier is drained into several packs at once, whose members may lie in one remote pack. */
+  /** A tier is drained into several packs at once, whose blobs may lie in one remote pack. */
   @ParameterizedTest
   @ValueSource(ints = {1, Packs.PACKS_PER_WRITER})
   void readers_that_take_turns_in_one_pack_each_keep_their_read_ahead(int readerCount)

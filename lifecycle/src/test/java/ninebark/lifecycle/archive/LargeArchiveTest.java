@@ -126,8 +126,8 @@ class LargeArchiveTest {
     var ranges = new TreeMap<String, List<PackRange>>();
     var catalog = new Catalog(new Archive(provider, cipher), manifest.runs(), damage);
     for (var entry = catalog.next(); entry.isPresent(); entry = catalog.next()) {
-      for (var member : entry.get().item().members()) {
-        ranges.computeIfAbsent(entry.get().key().key(), _ -> new ArrayList<>()).add(member.range());
+      for (var blob : entry.get().item().blobs()) {
+        ranges.computeIfAbsent(entry.get().key().key(), _ -> new ArrayList<>()).add(blob.range());
       }
     }
     return ranges;

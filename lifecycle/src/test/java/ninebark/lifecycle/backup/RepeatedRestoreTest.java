@@ -176,7 +176,7 @@ class RepeatedRestoreTest {
     var newest = new Archive(provider, lost.cipher).manifests().read(lost.backUp(), 0).manifest();
     var catalog = new Catalog(new Archive(provider, lost.cipher), newest.runs(), _ -> {});
     catalog.select(lost.bucket(), "large");
-    damage(catalog.next().orElseThrow().item().members().getFirst().range());
+    damage(catalog.next().orElseThrow().item().blobs().getFirst().range());
     var store = lost.successor();
     assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();
     assertThat(store.contents()).containsKey("deleted");
@@ -433,7 +433,7 @@ class RepeatedRestoreTest {
     var catalog = new Catalog(archive, manifest.runs(), _ -> {});
     catalog.select(lost.bucket(), KEPT.value());
     var _ = catalog.next();
-    damage(catalog.next().orElseThrow().item().members().getFirst().range());
+    damage(catalog.next().orElseThrow().item().blobs().getFirst().range());
     var tier = writeNewerTier();
     var store = lost.successor();
     assertThat(problems(store.recoverWithTier(tier))).isNotEmpty();

@@ -14,10 +14,10 @@ class CompactionPlanTest {
   private static final int FULL_PACK = 1_000;
 
   private static Action action(
-      CompactionPlan plan, int memberBytes, int deletedBytes, boolean isNearlyFull) {
-    var pack = new Extent(new StripeId(1, 1), new GroupId(0), memberBytes, memberBytes);
+      CompactionPlan plan, int blobBytes, int deletedBytes, boolean isNearlyFull) {
+    var pack = new Extent(new StripeId(1, 1), new GroupId(0), blobBytes, blobBytes);
     return plan.actionFor(
-        new PackUse(pack, memberBytes, memberBytes - deletedBytes), FULL_PACK, isNearlyFull);
+        new PackUse(pack, blobBytes, blobBytes - deletedBytes), FULL_PACK, isNearlyFull);
   }
 
   @Test

@@ -187,7 +187,7 @@ class LedgerWorkTest {
     double deletedShare() {
       var totals = index.query(new Query.ReadLedgerTotals()).groups();
       return (double) totals.stream().mapToLong(Ledger.GroupTotal::deletedBytes).sum()
-          / (double) totals.stream().mapToLong(Ledger.GroupTotal::memberBytes).sum();
+          / (double) totals.stream().mapToLong(Ledger.GroupTotal::blobBytes).sum();
     }
   }
 

@@ -81,10 +81,10 @@ class PackCompactorTest {
       writer.write(ByteBuffer.allocate(2 * LENGTH));
       extents.addAll(writer.finish());
     }
-    var members =
+    var blobs =
         stripes.packs().write(extents, Packs.Target.of(map().groups(), false), Packs.Throttle.NONE);
-    put("kept", members.get(extents.getFirst()));
-    put("deleted", members.get(extents.getLast()));
+    put("kept", blobs.get(extents.getFirst()));
+    put("deleted", blobs.get(extents.getLast()));
   }
 
   @Test
@@ -127,8 +127,8 @@ class PackCompactorTest {
             .toList());
   }
 
-  private void put(String key, Extent member) {
-    var content = new Content.Striped(List.of(member));
+  private void put(String key, Extent blob) {
+    var content = new Content.Striped(List.of(blob));
     var object =
         new NewObject(
             new ETag("e"), LENGTH, "STANDARD", new AccountId("a"), List.of(), List.of(), content);

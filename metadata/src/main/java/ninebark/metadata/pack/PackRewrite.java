@@ -21,10 +21,10 @@ import ninebark.storagenode.StripeId;
 import ninebark.storagenode.Stripes;
 
 /**
- * Moves the referenced members of chosen packs into new packs. Each pack is read once and in order.
+ * Moves the referenced blobs of chosen packs into new packs. Each pack is read once and in order.
  *
  * <p>The {@link Ledger} names the rows that reference a pack. Until it is complete, they are found
- * in one walk over all references, and the members of a pack wait until all are found.
+ * in one walk over all references, and the blobs of a pack wait until all are found.
  *
  * <p>Threads: one.
  */
@@ -34,16 +34,16 @@ public final class PackRewrite {
 
   private static final int PAGE = 1_000;
 
-  /** Members are written when they fill this many packs for each process that writes packs. */
+  /** Blobs are written when they fill this many packs for each process that writes packs. */
   private static final int BATCH_PACKS = 8;
 
-  private static final int LEAST_MEMBER_BYTES = 16 << 10;
+  private static final int LEAST_BLOB_BYTES = 16 << 10;
 
-  /** A chosen pack and its members found so far. */
+  /** A chosen pack and its blobs found so far. */
   private static final class Chosen {
     final Ledger.Position position;
     final Packs.Target target;
-    final List<Packer.Source> members = new ArrayList<>();
+    final List<Packer.Source> blobs = new ArrayList<>();
     long missingBytes;
     long expectedCount;
 
@@ -62,7 +62,7 @@ public final class PackRewrite {
   private final Set<StripeId> mustMove = new HashSet<>();
   private final Map<Packs.Target, Packer> packers = new LinkedHashMap<>();
 
-  /** The expected members of the packs of which some are found. */
+  /** The expected blobs of the packs of which some are found. */
   private long waitingCount;
 
   public PackRewrite(
@@ -89,15 +89,15 @@ public final class PackRewrite {
   }
 
   /**
-   * Rewrites the chosen packs. Those whose members do not fit into memory are left to another walk.
+   * Rewrites the chosen packs. Those whose blobs do not fit into memory are left to another walk.
    *
    * @param mayContinue asked before each page and each batch
    */
   public void run(BooleanSupplier mayContinue) throws IOException {
     if (!chosen.isEmpty() && Ledger.ifComplete(index).isPresent()) {
-      lookUpMembers(mayContinue);
+      lookUpBlobs(mayContinue);
     } else {
-      searchMembers(mayContinue);
+      searchBlobs(mayContinue);
     }
     for (var packer : packers.values()) {
       if (mayContinue.getAsBoolean()) {
@@ -106,7 +106,7 @@ public final class PackRewrite {
     }
   }
 
-  private void lookUpMembers(BooleanSupplier mayContinue) throws IOException {
+  private void lookUpBlobs(BooleanSupplier mayContinue) throws IOException {
     for (var packs :
         List.copyOf(chosen.values()).stream()
             .gather(Gatherers.windowFixed(Query.FindReferences.BATCH_SIZE))
@@ -118,7 +118,7 @@ public final class PackRewrite {
       for (var found : Query.FindReferences.forAll(index, positions)) {
         chosen
             .get(found.extent().stripe())
-            .members
+            .blobs
             .add(new Packer.Source(found.partition(), found.row(), found.extent()));
       }
       for (var pack : packs) {
@@ -126,12 +126,12 @@ public final class PackRewrite {
           return;
         }
         release(pack.position.stripe());
-        pack.members.clear();
+        pack.blobs.clear();
       }
     }
   }
 
-  private void searchMembers(BooleanSupplier mayContinue) throws IOException {
+  private void searchBlobs(BooleanSupplier mayContinue) throws IOException {
     var from = Optional.of(ReferencePosition.START);
     while (from.isPresent() && !chosen.isEmpty() && mayContinue.getAsBoolean()) {
       var page = index.query(new Query.ListReferences(from.get(), PAGE));
@@ -144,7 +144,7 @@ public final class PackRewrite {
       }
       from = page.resumeFrom();
     }
-    // The missing members of these packs are in the garbage queue.
+    // The missing blobs of these packs are in the garbage queue.
     for (var id : List.copyOf(chosen.keySet())) {
       if (mayContinue.getAsBoolean()) {
         release(id);
@@ -152,23 +152,23 @@ public final class PackRewrite {
     }
   }
 
-  private void add(Packer.Source member) throws IOException {
-    var id = member.extent().stripe();
+  private void add(Packer.Source blob) throws IOException {
+    var id = blob.extent().stripe();
     var pack = chosen.get(id);
-    if (pack.members.isEmpty()) {
-      // The first member's length gives an estimate of their number.
+    if (pack.blobs.isEmpty()) {
+      // The first blob's length gives an estimate of their number.
       if (waitingCount >= Packer.MAX_SOURCES) {
         chosen.remove(id);
         return;
       }
       pack.expectedCount =
           Math.ceilDiv(
-              pack.missingBytes, Math.max(member.extent().storedLength(), LEAST_MEMBER_BYTES));
+              pack.missingBytes, Math.max(blob.extent().storedLength(), LEAST_BLOB_BYTES));
       waitingCount += pack.expectedCount;
     }
-    pack.members.add(member);
-    pack.missingBytes -= member.extent().storedLength();
-    if (pack.members.size() > pack.expectedCount) {
+    pack.blobs.add(blob);
+    pack.missingBytes -= blob.extent().storedLength();
+    if (pack.blobs.size() > pack.expectedCount) {
       pack.expectedCount++;
       waitingCount++;
     }
@@ -183,7 +183,7 @@ public final class PackRewrite {
     var packer =
         packers.computeIfAbsent(
             pack.target, target -> new Packer(index, stripes, target, throttle, onMoved));
-    pack.members.forEach(packer::add);
+    pack.blobs.forEach(packer::add);
     if (packer.bytes()
             >= BATCH_PACKS * stripes.packs().capacity(pack.target) * stripes.packs().writerCount()
         || packer.sourceCount() >= Packer.MAX_SOURCES / packers.size()) {
@@ -192,6 +192,6 @@ public final class PackRewrite {
   }
 
   private void flush(Packer packer) throws IOException {
-    packer.flush(member -> mustMove.contains(member.stripe()));
+    packer.flush(blob -> mustMove.contains(blob.stripe()));
   }
 }

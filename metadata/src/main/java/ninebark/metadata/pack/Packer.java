@@ -32,9 +32,9 @@ import ninebark.storagenode.failure.Failures;
  * Collects extents and moves them into new packs. It writes and verifies each pack, and then one
  * command replaces the old extents. A crash before that command leaves an orphan, a crash after it
  * garbage. In a cluster the storage nodes write the packs, and this class only chooses their
- * members and commits them.
+ * blobs and commits them.
  *
- * <p>Threads: one caller. Packs are pipelined: the members of the next pack are read while the
+ * <p>Threads: one caller. Packs are pipelined: the blobs of the next pack are read while the
  * previous pack is verified and committed; {@link Packs} limits their memory.
  */
 public final class Packer {
@@ -129,7 +129,7 @@ public final class Packer {
     };
   }
 
-  /** Cuts some extents into the members of packs of similar length, and keeps their order. */
+  /** Cuts some extents into the blobs of packs of similar length, and keeps their order. */
   public static List<List<Extent>> split(List<Extent> extents, long capacity) {
     return split(extents.stream().distinct().toList(), Function.identity(), capacity);
   }
@@ -145,21 +145,21 @@ public final class Packer {
     var packs = new ArrayList<List<S>>();
     var groups = new HashSet<GroupId>();
     long filled = capacity;
-    for (var member : byExtent.entrySet()) {
-      int length = member.getKey().storedLength();
+    for (var blob : byExtent.entrySet()) {
+      int length = blob.getKey().storedLength();
       boolean isFull =
           filled >= even || filled + length > capacity || groups.size() == Packs.MAX_SOURCE_GROUPS;
       filled += length;
-      for (var source : member.getValue()) {
-        // The moves of a pack must fit into one command, so each row counts as a member.
-        if (isFull || packs.getLast().size() == Packs.MAX_MEMBERS) {
+      for (var source : blob.getValue()) {
+        // The moves of a pack must fit into one command, so each row counts as a blob.
+        if (isFull || packs.getLast().size() == Packs.MAX_BLOBS) {
           packs.add(new ArrayList<>());
           groups.clear();
           filled = length;
           isFull = false;
         }
         packs.getLast().add(source);
-        groups.add(member.getKey().group());
+        groups.add(blob.getKey().group());
       }
     }
     return packs;
@@ -175,7 +175,7 @@ public final class Packer {
         writers.start(() -> write(pack));
       }
     } catch (RuntimeException bug) {
-      // Callers skip the members of a pack that fails, and go on with others.
+      // Callers skip the blobs of a pack that fails, and go on with others.
       throw new IOException(Failures.describe(bug), bug);
     }
   }
@@ -198,8 +198,8 @@ public final class Packer {
             .filter(extent -> known.contains(extent.stripe()))
             .distinct()
             .toList();
-    var members = stripes.packs().write(extents, target, throttle);
-    var copied = pack.stream().filter(source -> members.containsKey(source.extent)).toList();
+    var blobs = stripes.packs().write(extents, target, throttle);
+    var copied = pack.stream().filter(source -> blobs.containsKey(source.extent)).toList();
     if (copied.isEmpty()) {
       return;
     }
@@ -210,7 +210,7 @@ public final class Packer {
                     new Command.ExtentMove(
                         source.reference,
                         List.of(source.extent),
-                        List.of(members.get(source.extent))))
+                        List.of(blobs.get(source.extent))))
             .toList();
     // After an exception the outcome is unknown: only a reply proves that the pack is unreferenced.
     var reply = index.submit(new Command.MoveStripes(copied.getFirst().partition, moves));

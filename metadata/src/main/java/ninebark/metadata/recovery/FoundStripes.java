@@ -31,11 +31,11 @@ record FoundStripes(Scratch scratch) {
   /** The manifests of index snapshots, and the copies of identities. */
   private static final Table<Stripe> OF_INDEX = Table.of('i', Stripe.class);
 
-  /** The stripes and members of packs of clients, so that those of one object are neighbours. */
+  /** The stripes and blobs of packs of clients, so that those of one object are neighbours. */
   private static final Table<Stripe> BY_OWNER = Table.of('o', Stripe.class);
 
   /**
-   * A stripe as the headers of its shards describe it, or a member as the table of its pack does.
+   * A stripe as the headers of its shards describe it, or a blob as the table of its pack does.
    *
    * @param shards indexes of the shards that were found
    */
@@ -47,7 +47,7 @@ record FoundStripes(Scratch scratch) {
       return shards.size() >= extent.storedDataShardCount();
     }
 
-    boolean isMember() {
+    boolean isBlob() {
       return extent.location() instanceof Extent.InPack;
     }
 
@@ -58,7 +58,7 @@ record FoundStripes(Scratch scratch) {
 
     /** Returns the id that shows when and by which writer the data was uploaded. */
     StripeId uploadId() {
-      return isMember() ? extent.encryptionId() : extent.stripe();
+      return isBlob() ? extent.encryptionId() : extent.stripe();
     }
   }
 
@@ -135,7 +135,7 @@ record FoundStripes(Scratch scratch) {
     return scratch.read(PACKS);
   }
 
-  /** Visits all stripes and members but the packs. Those of one object or part are in one page. */
+  /** Visits all stripes and blobs but the packs. Those of one object or part are in one page. */
   void forEachByOwner(Visitor visitor) throws IOException {
     var pages = scratch.read(BY_OWNER);
     var waiting = new ArrayList<Stripe>();

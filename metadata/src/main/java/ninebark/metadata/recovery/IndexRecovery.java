@@ -52,7 +52,7 @@ import ninebark.storagenode.shard.RocksMemory;
  * new index is built in a separate folder and moved into place at the end.
  *
  * @param work folder for building the index, on the file system of its final folder
- * @param replicaMembership standalone, or the only initial member of a group that others join
+ * @param replicaMembership standalone, or the only initial blob of a group that others join
  *     afterwards
  * @param cipher decrypts the names of objects in shards
  * @param stripesOf creates a reader of stripes for a cluster map; the caller closes it
@@ -97,7 +97,7 @@ public record IndexRecovery(
 
   /**
    * Returns true if the index in this folder has ever had a cluster map; an index created by a
-   * start after the loss has none. A member of a group always has data, because none is ever
+   * start after the loss has none. A blob of a group always has data, because none is ever
    * created next to disks that are in use.
    *
    * @throws IOException if an existing index cannot be opened
@@ -264,7 +264,7 @@ public record IndexRecovery(
                 index.query(new Query.ReadGcWatermark()),
                 now,
                 start.newestKnownMillis);
-        inventory.readMembers(index, restored.recent(), stripes);
+        inventory.readBlobs(index, restored.recent(), stripes);
         var relocation = new StripeRelocation(index, found);
         var map = relocation.addGroups(snapshotMap, inventory.map(cluster, diskAccess.locations()));
         var walk = relocation.relocateStripes(map, reports);
@@ -367,13 +367,13 @@ public record IndexRecovery(
       var unknown = new ArrayList<Stripe>();
       for (var stripe : page) {
         if (stripe.owner().bucket() == SnapshotNames.OWNER_BUCKET
-            || (stripe.isMember() && !relocation.isUnreferenced(stripe))) {
+            || (stripe.isBlob() && !relocation.isUnreferenced(stripe))) {
           continue;
         }
-        // An unreferenced member of a pack that the snapshot has was deleted before the snapshot.
+        // An unreferenced blob of a pack that the snapshot has was deleted before the snapshot.
         boolean isKnown =
             known.contains(stripe.uploadId())
-                || (stripe.isMember() && inventory.wasPackKnown(stripe));
+                || (stripe.isBlob() && inventory.wasPackKnown(stripe));
         // A bucket that the root partition's snapshot lacks is recovered from all its stripes, also
         // from those that newer snapshots have as garbage.
         if (!isKnown || stripe.owner().bucket() > restored.lastBucket()) {

@@ -313,10 +313,10 @@ final class ShardInventory {
   }
 
   /**
-   * Reads the members of the readable packs that {@link #readNewHeaders} has found. It must run
+   * Reads the blobs of the readable packs that {@link #readNewHeaders} has found. It must run
    * before the snapshot gets references to any of them.
    */
-  void readMembers(Index snapshot, Instant recent, Stripes store) throws IOException {
+  void readBlobs(Index snapshot, Instant recent, Stripes store) throws IOException {
     long oldest = oldestNewMillis(snapshot, recent);
     var pages = found.packs();
     long count = 0;
@@ -335,7 +335,7 @@ final class ShardInventory {
           unread.add(pack);
         }
       }
-      inParallel(unread, pack -> members(store, pack)).forEach(found::add);
+      inParallel(unread, pack -> blobs(store, pack)).forEach(found::add);
       commit();
       long done = count += page.size();
       progress.sometimes(() -> "read the tables of " + done + " packs so far");
@@ -343,11 +343,11 @@ final class ShardInventory {
     scratch.sync();
   }
 
-  private List<Stripe> members(Stripes store, Stripe pack) {
-    var members = new ArrayList<Stripe>();
+  private List<Stripe> blobs(Stripes store, Stripe pack) {
+    var blobs = new ArrayList<Stripe>();
     try {
-      for (var member : store.packs().members(pack.extent(), (int) pack.owner().offset())) {
-        members.add(new Stripe(member.extent(), decrypt(member.owner()), pack.shards()));
+      for (var blob : store.packs().blobs(pack.extent(), (int) pack.owner().offset())) {
+        blobs.add(new Stripe(blob.extent(), decrypt(blob.owner()), pack.shards()));
       }
     } catch (IOException unreadable) {
       unreadableHeaderCount.incrementAndGet();
@@ -357,13 +357,13 @@ final class ShardInventory {
           pack.extent().stripe(),
           Failures.describe(unreadable));
     }
-    return members;
+    return blobs;
   }
 
-  /** Returns true if the snapshot knew the pack of a member. */
-  boolean wasPackKnown(Stripe member) throws IOException {
+  /** Returns true if the snapshot knew the pack of a blob. */
+  boolean wasPackKnown(Stripe blob) throws IOException {
     return scratch
-        .get(TABLES, FoundStripes.key(member.extent()))
+        .get(TABLES, FoundStripes.key(blob.extent()))
         .filter(ReadPack::isKnown)
         .isPresent();
   }
@@ -405,11 +405,11 @@ final class ShardInventory {
     var groups = new ArrayList<PlacementGroup>();
     schemes.forEach(
         (id, scheme) -> {
-          var members = new ArrayList<DiskId>();
+          var blobs = new ArrayList<DiskId>();
           for (int shard = 0; shard < scheme.n(); shard++) {
-            members.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
+            blobs.add(places.get(id).getOrDefault(shard, new DiskId(new UUID(0, shard))));
           }
-          groups.add(new PlacementGroup(id, scheme, members));
+          groups.add(new PlacementGroup(id, scheme, blobs));
         });
     return new ClusterMap(cluster, 0, locations, groups);
   }

@@ -40,13 +40,13 @@ final class StripeRelocation {
   private static final Logger LOG = LoggerFactory.getLogger(StripeRelocation.class);
   private static final int PAGE_SIZE = 500;
 
-  /** The newest place of each member, by the id of its encryption. */
+  /** The newest place of each blob, by the id of its encryption. */
   private static final Table<Extent> PACKED = Table.of('m', Extent.class);
 
   /** The newest copy of each stripe that may have been moved, by its serial. */
   private static final Table<Extent> COPIES = Table.of('c', Extent.class);
 
-  /** The members that the index references, by the id of their encryption. */
+  /** The blobs that the index references, by the id of their encryption. */
   private static final Table<Extent> REFERENCED = Table.of('r', Extent.class);
 
   private static final Table<Walk> WALK = Table.of('W', Walk.class);
@@ -140,9 +140,9 @@ final class StripeRelocation {
     var group = partial;
     for (int shard = 0; shard < partial.disks().size(); shard++) {
       if (!found.containsKey(partial.disks().get(shard))) {
-        var members = group.disks();
+        var blobs = group.disks();
         var azs =
-            members.stream()
+            blobs.stream()
                 .flatMap(disk -> snapshotMap.location(disk).stream())
                 .map(DiskLocation::az)
                 .toList();
@@ -151,7 +151,7 @@ final class StripeRelocation {
                     snapshotMap.disks().stream(),
                     found.values().stream()
                         .filter(disk -> snapshotMap.location(disk.disk()).isEmpty()))
-                .filter(disk -> !members.contains(disk.disk()) && !disk.isRetiring())
+                .filter(disk -> !blobs.contains(disk.disk()) && !disk.isRetiring())
                 .min(Comparator.comparingInt(disk -> Collections.frequency(azs, disk.az())));
         group = free.isPresent() ? group.withReplacement(shard, free.get().disk()) : group;
       }
@@ -182,12 +182,12 @@ final class StripeRelocation {
   private void notePlaces(ClusterMap map, List<Stripe> page) throws IOException {
     for (var stripe : page) {
       var extent = stripe.extent();
-      // Members are replayed from their newest place, which may also be the pack of their upload.
-      if ((stripe.isCopy() || stripe.isMember())
+      // Blobs are replayed from their newest place, which may also be the pack of their upload.
+      if ((stripe.isCopy() || stripe.isBlob())
           && stripe.canBeRead()
           && map.group(extent.group()).isPresent()) {
-        var table = stripe.isMember() ? PACKED : COPIES;
-        var key = stripe.isMember() ? encryptionOf(extent) : serialOf(extent);
+        var table = stripe.isBlob() ? PACKED : COPIES;
+        var key = stripe.isBlob() ? encryptionOf(extent) : serialOf(extent);
         if (scratch.get(table, key).filter(other -> isNewer(other, extent)).isEmpty()) {
           scratch.put(table, key, extent);
         }
@@ -214,7 +214,7 @@ final class StripeRelocation {
       }
     }
     long movedCount = walk.movedCount;
-    // No garbage is collected meanwhile, so the members of a pack need not move together.
+    // No garbage is collected meanwhile, so the blobs of a pack need not move together.
     for (var some : moves.stream().gather(Gatherers.windowFixed(PAGE_SIZE)).toList()) {
       if (index.submit(new Command.MoveStripes(0, some))
           instanceof Reply.MoveStripes.Moved(var skipped)) {
@@ -229,21 +229,21 @@ final class StripeRelocation {
   }
 
   private Optional<Extent> copyOf(Extent old) throws IOException {
-    var member = scratch.get(PACKED, encryptionOf(old));
-    if (member.isEmpty()) {
+    var blob = scratch.get(PACKED, encryptionOf(old));
+    if (blob.isEmpty()) {
       return scratch
           .get(COPIES, serialOf(old))
           .filter(copy -> copy.encryptionId().equals(old.encryptionId()));
     }
     scratch.put(REFERENCED, encryptionOf(old), old);
-    return member;
+    return blob;
   }
 
-  /** Returns true for the newest place of a member that the walk has not met in the index. */
-  boolean isUnreferenced(Stripe member) throws IOException {
-    var key = encryptionOf(member.extent());
+  /** Returns true for the newest place of a blob that the walk has not met in the index. */
+  boolean isUnreferenced(Stripe blob) throws IOException {
+    var key = encryptionOf(blob.extent());
     return scratch.get(REFERENCED, key).isEmpty()
-        && scratch.get(PACKED, key).equals(Optional.of(member.extent()));
+        && scratch.get(PACKED, key).equals(Optional.of(blob.extent()));
   }
 
   /** A copy in another class has the same id of its encryption, and may have a weaker scheme. */

@@ -26,7 +26,7 @@ import ninebark.storagenode.StripeId;
  *           "m" position 01 content(8) part-number(4)
  *           "m" position 02 set(8) name
  *           "s" position                                 {@link Ledger.Stripe}
- *           "t" group(4) data-shards(4)                  stripes, shard bytes, member bytes, deleted bytes
+ *           "t" group(4) data-shards(4)                  stripes, shard bytes, blob bytes, deleted bytes
  *           "u" millis(8) bucket(8) escaped-key version  the version's id: it waits for re-encoding
  *           "v" rank(1) position                         none: compaction may rewrite the pack
  *
@@ -141,7 +141,7 @@ public final class LedgerRows {
 
   /** Returns what a stripe adds to the numbers in the row of its group. */
   public static long[] groupNumbers(Ledger.Stripe stripe) {
-    return new long[] {1, stripe.liveShardBytes(), stripe.memberBytes(), stripe.deletedBytes()};
+    return new long[] {1, stripe.liveShardBytes(), stripe.blobBytes(), stripe.deletedBytes()};
   }
 
   public static Ledger.GroupTotal groupTotalOf(Row row) {

@@ -58,7 +58,7 @@ public record RecordRow<T>(String what, char kind, RecordCodec<T> codec) {
 
   public static final RecordRow<Tombstone> TOMBSTONE = of("tombstone", 'Z', Tombstone.class);
 
-  /** Any member of a pack; each describes the whole pack. */
+  /** Any blob of a pack; each describes the whole pack. */
   public static final RecordRow<Extent> PACK = of("pack", 'k', Extent.class);
 
   /** The range of this partition. */

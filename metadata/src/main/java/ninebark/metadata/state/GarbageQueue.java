@@ -31,7 +31,7 @@ import ninebark.storagenode.StripeId;
  *
  * <p>Invariant: a stripe's count is the number of contents, parts, annotations and garbage rows
  * that reference it. A stripe is listed for erasure only while its garbage row is the last
- * reference. A reference to a member of a pack counts as its stored length, so the count of a pack
+ * reference. A reference to a blob of a pack counts as its stored length, so the count of a pack
  * is its referenced bytes.
  */
 final class GarbageQueue {
@@ -75,7 +75,7 @@ final class GarbageQueue {
   }
 
   /**
-   * Returns true for a member of a pack on the disks, whose referenced bytes compaction needs to
+   * Returns true for a blob of a pack on the disks, whose referenced bytes compaction needs to
    * know.
    */
   private static boolean isCountedInBytes(Extent extent) {
@@ -102,22 +102,22 @@ final class GarbageQueue {
         .flatMap(
             key ->
                 rows.get(Family.COUNTERS, key).map(row -> RecordRow.PACK.decode(key, row)).stream())
-        .map(member -> packUse(rows, member))
+        .map(blob -> packUse(rows, blob))
         .toList();
   }
 
-  private static PackUse packUse(Rows rows, Extent member) {
-    int memberBytes =
-        switch (member.location()) {
+  private static PackUse packUse(Rows rows, Extent blob) {
+    int blobBytes =
+        switch (blob.location()) {
           case Extent.OwnStripe _, Extent.Remote _ ->
               throw new IllegalStateException(
-                  "row of a pack: found " + member + ", expected a member");
-          case Extent.InPack place -> place.memberBytes();
+                  "row of a pack: found " + blob + ", expected a blob");
+          case Extent.InPack place -> place.blobBytes();
         };
     return new PackUse(
-        member.wholeStripe(),
-        memberBytes,
-        references(rows, RowKeys.stripe(member.stripe())) & ~CROSS_PARTITION);
+        blob.wholeStripe(),
+        blobBytes,
+        references(rows, RowKeys.stripe(blob.stripe())) & ~CROSS_PARTITION);
   }
 
   /** Removes references that another partition keeps. */

@@ -53,12 +53,12 @@ class ContentAssemblerTest {
         .containsExactly(1L, 2L, 3L);
   }
 
-  /** Returns a complete object in a pack, whose member was encrypted with the serial 7. */
+  /** Returns a complete object in a pack, whose blob was encrypted with the serial 7. */
   private static ContentAssembler.CompleteContent inPack(long packSerial) {
     var pack = new Extent(new StripeId(1_001, packSerial), new GroupId(1), 400, 256);
-    var member = stripe(new StripeId(1_000, 7), 0, TOLD, 0, 1);
-    var packed = member.extent().packedInto(pack, 0, member.extent().storedLength());
-    return found(new Stripe(packed, member.owner(), member.shards())).complete().getFirst();
+    var blob = stripe(new StripeId(1_000, 7), 0, TOLD, 0, 1);
+    var packed = blob.extent().packedInto(pack, 0, blob.extent().storedLength());
+    return found(new Stripe(packed, blob.owner(), blob.shards())).complete().getFirst();
   }
 
   @Test

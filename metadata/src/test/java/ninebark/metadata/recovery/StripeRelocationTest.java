@@ -88,9 +88,9 @@ class StripeRelocationTest {
     var groups = new ArrayList<PlacementGroup>();
     for (int group = 0; group < diskCount / 4; group++) {
       long first = 4L * group;
-      var members =
+      var blobs =
           LongStream.range(first, first + 4).mapToObj(i -> new DiskId(new UUID(1, i))).toList();
-      groups.add(new PlacementGroup(new GroupId(group), SCHEME, members));
+      groups.add(new PlacementGroup(new GroupId(group), SCHEME, blobs));
     }
     return new ClusterMap(new UUID(7, 7), epoch, disks, groups);
   }

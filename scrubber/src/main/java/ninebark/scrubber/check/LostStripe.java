@@ -10,7 +10,7 @@ import ninebark.storagenode.StripeOwner;
  *
  * @param owner the object that the stripe was written for, with an encrypted key, if a shard is
  *     left with its label; the object may have been renamed or copied since
- * @param object the URL of an object that references it, for a member of a pack
+ * @param object the URL of an object that references it, for a blob of a pack
  */
 public record LostStripe(
     Extent extent,

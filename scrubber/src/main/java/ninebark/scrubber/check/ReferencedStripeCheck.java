@@ -98,14 +98,14 @@ record ReferencedStripeCheck(
       }
     }
     Optional<GroupWalk> walk = Optional.empty();
-    for (var members : stripes.values()) {
-      var stripe = members.getFirst();
+    for (var blobs : stripes.values()) {
+      var stripe = blobs.getFirst();
       var group = groups.get(stripe.extent.group());
       var current =
           walk.filter(one -> one.group().equals(group)).orElseGet(() -> lookup.walk(group));
       walk = Optional.of(current);
       if (!check(stripe.extent, shards(stripe.extent, current), tally)) {
-        members.forEach(suspects::add);
+        blobs.forEach(suspects::add);
       }
     }
   }
@@ -263,7 +263,7 @@ record ReferencedStripeCheck(
    * Adds the names of packed objects from the index, because a pack's table may be lost with it.
    */
   private List<LostStripe> named(List<LostStripe> lost) throws IOException {
-    var members =
+    var blobs =
         lost.stream()
             .map(LostStripe::extent)
             .filter(
@@ -273,7 +273,7 @@ record ReferencedStripeCheck(
                       case Extent.InPack _ -> true;
                     })
             .collect(Collectors.toSet());
-    if (members.isEmpty()) {
+    if (blobs.isEmpty()) {
       return lost;
     }
     var names = new HashMap<Extent, String>();
@@ -282,10 +282,10 @@ record ReferencedStripeCheck(
           index,
           bucket.id(),
           (version, _, row) -> {
-            var own = row.extents().stream().filter(members::contains).toList();
+            var own = row.extents().stream().filter(blobs::contains).toList();
             if (!own.isEmpty()) {
               var name = "s3://" + bucket.name().value() + "/" + version.key().value();
-              own.forEach(member -> names.put(member, name));
+              own.forEach(blob -> names.put(blob, name));
               LOG.error(
                   "LOST: {} version {} is in a pack that has too few shards",
                   name,

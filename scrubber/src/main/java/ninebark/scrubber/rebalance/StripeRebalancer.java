@@ -138,7 +138,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
   /** Number of stripes that the running pass through the ledger has moved. */
   private long movedInPass;
 
-  /** Packs whose members were moved. The index lists them until their grace time is over. */
+  /** Packs whose blobs were moved. The index lists them until their grace time is over. */
   private final Set<StripeId> emptiedPacks = new HashSet<>();
 
   /**
@@ -330,7 +330,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
       var page = index.query(new Query.ListStripes(cursor, PAGE));
       var emptied = new HashSet<StripeId>();
       var rewrite =
-          new PackRewrite(index, store, _ -> rest(), member -> countOnce(member.extent(), emptied));
+          new PackRewrite(index, store, _ -> rest(), blob -> countOnce(blob.extent(), emptied));
       var targets = new LinkedHashMap<Ledger.Position, PlacementGroup>();
       var sources = new HashSet<GroupId>();
       // Packs go first, so that the smaller stripes even out what they leave.
@@ -343,7 +343,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
           sources.add(extent.group());
           if (stripe.isPack()) {
             rewrite.move(
-                new PackUse(extent, stripe.memberBytes(), stripe.referencedBytes()),
+                new PackUse(extent, stripe.blobBytes(), stripe.referencedBytes()),
                 Packs.Target.of(List.of(to.get()), false));
           } else {
             targets.put(stripe.position(), to.get());
@@ -381,9 +381,9 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
           : last;
     }
 
-    private void countOnce(Extent member, Set<StripeId> emptied) {
-      if (emptied.add(member.stripe())) {
-        count(member);
+    private void countOnce(Extent blob, Set<StripeId> emptied) {
+      if (emptied.add(blob.stripe())) {
+        count(blob);
       }
     }
 
@@ -399,7 +399,7 @@ public final class StripeRebalancer implements Worker.Owner, AutoCloseable {
     private boolean rebalancePacks() throws IOException {
       var rewrite =
           new PackRewrite(
-              index, store, _ -> rest(), member -> countOnce(member.extent(), emptiedPacks));
+              index, store, _ -> rest(), blob -> countOnce(blob.extent(), emptiedPacks));
       var plannedCount = new AtomicLong();
       var stillEmptied = new HashSet<StripeId>();
       PackUse.forEach(

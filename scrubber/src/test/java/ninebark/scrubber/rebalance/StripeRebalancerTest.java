@@ -142,9 +142,9 @@ class StripeRebalancerTest {
     }
     var groups = new ArrayList<>(cluster.map.groups());
     for (int i = 3; i < 16; i++) {
-      var members = new ArrayList<>(cluster.disks.keySet());
-      Collections.shuffle(members, random);
-      groups.add(new PlacementGroup(new GroupId(i), SCHEME, members.subList(0, SCHEME.n())));
+      var blobs = new ArrayList<>(cluster.disks.keySet());
+      Collections.shuffle(blobs, random);
+      groups.add(new PlacementGroup(new GroupId(i), SCHEME, blobs.subList(0, SCHEME.n())));
     }
     var grown = cluster.map.withGroups(groups);
     map.change(

@@ -45,11 +45,11 @@ class RepairScheduleTest {
         states.put(disks.get(i), DiskState.UP);
       }
       for (int i = 0; i < diskCount; i++) {
-        List<DiskId> members = new ArrayList<>();
+        List<DiskId> holders = new ArrayList<>();
         for (int shard = 0; shard < SCHEME.n(); shard++) {
-          members.add(disks.get((i + shard) % diskCount));
+          holders.add(disks.get((i + shard) % diskCount));
         }
-        groups.put(new GroupId(i), new PlacementGroup(new GroupId(i), SCHEME, members));
+        groups.put(new GroupId(i), new PlacementGroup(new GroupId(i), SCHEME, holders));
       }
     }
 

@@ -99,19 +99,19 @@ final class DiskLoads {
    * device class, those are the least loaded disk on a node without shards of the group, and the
    * less loaded disks on the other nodes.
    *
-   * @param members the disks that hold the other shards
+   * @param holders the disks that hold the other shards
    * @param deviceClasses selects the device classes that may be used
-   * @param allowed may refuse single disks, such as the members
+   * @param allowed may refuse single disks, such as the holders
    */
   List<DiskLocation> candidates(
-      List<DiskLocation> members,
+      List<DiskLocation> holders,
       Predicate<Optional<String>> deviceClasses,
       Predicate<DiskId> allowed) {
     var usedNodes = new HashSet<String>();
     var usedDrives = new HashSet<String>();
-    for (var member : members) {
-      usedNodes.add(member.node());
-      usedDrives.add(domains.driveName(member));
+    for (var holder : holders) {
+      usedNodes.add(holder.node());
+      usedDrives.add(domains.driveName(holder));
     }
     var found = new ArrayList<DiskLocation>();
     for (var pool : targets.entrySet()) {
@@ -123,7 +123,7 @@ final class DiskLoads {
         if (!offeredNodes.contains(disk.node()) && allowed.test(disk.disk())) {
           found.add(disk);
           if (usedDrives.contains(domains.driveName(disk))
-              && (members.contains(disk) || domains.machine(disk.disk()).drives().size() > 1)) {
+              && (holders.contains(disk) || domains.machine(disk.disk()).drives().size() > 1)) {
             // A more loaded disk of this node may spread the group better.
             continue;
           }

@@ -180,8 +180,8 @@ final class GroupBuilder {
       // Shard 0 and the parity shards of short stripes are written most often, so each disk
       // should have each position equally often.
       Collections.shuffle(chosen, random);
-      var members = chosen.stream().map(disk -> disk.place.disk()).toList();
-      groups.add(new PlacementGroup(new GroupId(firstId + index), scheme, members));
+      var holders = chosen.stream().map(disk -> disk.place.disk()).toList();
+      groups.add(new PlacementGroup(new GroupId(firstId + index), scheme, holders));
     }
     return groups;
   }
@@ -196,14 +196,14 @@ final class GroupBuilder {
     count(group.disks().stream().filter(byId::containsKey).map(byId::get).toList());
   }
 
-  private void count(List<Disk> members) {
-    for (var disk : members) {
+  private void count(List<Disk> holders) {
+    for (var disk : holders) {
       if (waiting.isEmpty()) {
-        disk.groups.add(members);
+        disk.groups.add(holders);
       } else {
         var queue = waiting.get(disk.place.az());
         queue.remove(disk);
-        disk.groups.add(members);
+        disk.groups.add(holders);
         disk.turn = random.nextInt();
         queue.add(disk);
       }

@@ -125,7 +125,7 @@ public final class StripeBalancing {
   }
 
   /**
-   * @param shardBytes the bytes that move on each disk; a pack leaves its deleted members behind
+   * @param shardBytes the bytes that move on each disk; a pack leaves its deleted blobs behind
    */
   public void move(Extent extent, GroupId to, long shardBytes) {
     put(groups.get(extent.group()), extent.storedDataShardCount(), -shardBytes);

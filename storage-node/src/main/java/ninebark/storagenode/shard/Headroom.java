@@ -4,7 +4,7 @@ import ninebark.storagenode.DiskStatus;
 
 /**
  * The space that a write leaves free beside the disk's reserve. Compaction copies before it frees:
- * first members into new packs, then shards into new containers. So each step keeps space for the
+ * first blobs into new packs, then shards into new containers. So each step keeps space for the
  * next.
  */
 enum Headroom {

@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The leader's part in writing one pack on a storage node: it makes the {@link PackOrder}, has the
- * result verified, and derives the new extents. It reads the pack's table, but no byte of a member
+ * result verified, and derives the new extents. It reads the pack's table, but no byte of a blob
  * passes through this process.
  *
  * <p>The leader chooses the id and the disks of the pack, and believes nothing that the node
  * reports. So a faulty or compromised node can make an order fail, but it cannot make a wrong pack
- * replace its members, nor have other data erased.
+ * replace its blobs, nor have other data erased.
  *
  * <p>If an order fails, the pack is erased and another node gets a new order. Shards that a node
  * writes after that are orphans, which the consistency check erases.
@@ -57,16 +57,16 @@ final class DelegatedPack {
   private final PackStore packs;
   private final PackNodes nodes;
 
-  /** The members, without those that an earlier attempt could not confirm. */
-  private final List<Extent> members;
+  /** The blobs, without those that an earlier attempt could not confirm. */
+  private final List<Extent> blobs;
 
   private final Set<GroupId> triedGroups = new HashSet<>();
 
-  DelegatedPack(StripeStore store, PackStore packs, PackNodes nodes, List<Extent> members) {
+  DelegatedPack(StripeStore store, PackStore packs, PackNodes nodes, List<Extent> blobs) {
     this.store = store;
     this.packs = packs;
     this.nodes = nodes;
-    this.members = new ArrayList<>(members);
+    this.blobs = new ArrayList<>(blobs);
   }
 
   /**
@@ -75,7 +75,7 @@ final class DelegatedPack {
    */
   Map<Extent, Extent> write(Packs.Target target, Supplier<List<PlacementGroup>> writable)
       throws IOException {
-    for (int attempt = 1; !members.isEmpty(); attempt++) {
+    for (int attempt = 1; !blobs.isEmpty(); attempt++) {
       try (var node = nodes.reserve()) {
         // The order is made after the wait for a node, so that its groups and its time are current.
         return carryOut(order(chooseGroup(writable.get()), target.freesSpace()), node);
@@ -128,11 +128,11 @@ final class DelegatedPack {
     }
     var groups = new LinkedHashMap<GroupId, PlacementGroup>();
     groups.put(target.id(), target);
-    for (var member : members) {
-      store.disks.find(member.group()).ifPresent(group -> groups.putIfAbsent(group.id(), group));
+    for (var blob : blobs) {
+      store.disks.find(blob.group()).ifPresent(group -> groups.putIfAbsent(group.id(), group));
     }
     return new PackOrder(
-        members,
+        blobs,
         store.newStripe(store.random().nextLong()),
         Packs.Target.of(List.of(target), freesSpace),
         holders,
@@ -165,9 +165,9 @@ final class DelegatedPack {
     }
   }
 
-  /** Passes on the reports that concern shards of the members. Repair checks them itself. */
+  /** Passes on the reports that concern shards of the blobs. Repair checks them itself. */
   private void report(List<PackOrder.Damage> damage) throws IOException {
-    var stripes = members.stream().map(Extent::wholeStripe).collect(Collectors.toSet());
+    var stripes = blobs.stream().map(Extent::wholeStripe).collect(Collectors.toSet());
     for (var each : damage) {
       if (stripes.contains(each.extent().wholeStripe())
           && each.shard() >= 0
@@ -181,31 +181,31 @@ final class DelegatedPack {
       throws IOException {
     var leftOut = new HashSet<>(written.leftOut());
     var copied =
-        IntStream.range(0, members.size())
+        IntStream.range(0, blobs.size())
             .filter(at -> !leftOut.contains(at))
-            .mapToObj(members::get)
+            .mapToObj(blobs::get)
             .toList();
-    int memberBytes = copied.stream().mapToInt(Extent::storedLength).sum();
-    var label = label(order, memberBytes, written.packBytes());
+    int blobBytes = copied.stream().mapToInt(Extent::storedLength).sum();
+    var label = label(order, blobBytes, written.packBytes());
     var pack = label.extent();
     var moved = new LinkedHashMap<Extent, Extent>();
     int offset = 0;
-    for (var member : copied) {
-      moved.put(member, member.packedInto(pack, offset, memberBytes));
-      offset += member.storedLength();
+    for (var blob : copied) {
+      moved.put(blob, blob.packedInto(pack, offset, blobBytes));
+      offset += blob.storedLength();
     }
 
-    var table = packs.table(pack, memberBytes);
+    var table = packs.table(pack, blobBytes);
     var entries = PackTableFormat.decode(table, pack.stripe());
     if (entries.size() != copied.size()
         || !IntStream.range(0, copied.size())
             .allMatch(at -> entries.get(at).describes(copied.get(at)))) {
-      throw new IOException("pack " + pack.stripe() + ": its table does not list its members");
+      throw new IOException("pack " + pack.stripe() + ": its table does not list its blobs");
     }
     var unconfirmed =
         nodes.verify(new StripeCopy(label, order.holders(), copied, ByteBuffer.wrap(table)));
     if (!unconfirmed.isEmpty()) {
-      members.removeAll(unconfirmed);
+      blobs.removeAll(unconfirmed);
       throw new IOException(
           "the stripes %s are not packed, because their shards contradict each other or are gone"
               .formatted(unconfirmed.stream().map(Extent::stripe).distinct().limit(10).toList()));
@@ -215,19 +215,19 @@ final class DelegatedPack {
   }
 
   /** Returns the label that the first shard of the pack must have. */
-  private ShardLabel label(PackOrder order, int memberBytes, int packBytes) throws IOException {
-    if (memberBytes == 0
-        || packBytes <= memberBytes
-        || packBytes > memberBytes + PackStore.mostTableBytes(members)
+  private ShardLabel label(PackOrder order, int blobBytes, int packBytes) throws IOException {
+    if (blobBytes == 0
+        || packBytes <= blobBytes
+        || packBytes > blobBytes + PackStore.mostTableBytes(blobs)
         || EncryptedLength.of(EncryptedLength.plain(packBytes)) != packBytes) {
       throw new IOException(
-          "pack %s: found the impossible length %d for members of %d bytes"
-              .formatted(order.pack(), packBytes, memberBytes));
+          "pack %s: found the impossible length %d for blobs of %d bytes"
+              .formatted(order.pack(), packBytes, blobBytes));
     }
     var scheme = order.groups().getFirst().scheme();
     int shardBytes = StripeShape.of(scheme, packBytes).shardBytes();
     return new ShardLabel(
-        order.key(0), scheme, packBytes, shardBytes, StripeOwner.ofPack(memberBytes));
+        order.key(0), scheme, packBytes, shardBytes, StripeOwner.ofPack(blobBytes));
   }
 
   /**

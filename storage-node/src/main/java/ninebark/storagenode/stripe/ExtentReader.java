@@ -145,7 +145,7 @@ final class ExtentReader implements StripeReader {
   }
 
   /**
-   * Returns the bytes of the current stripe that are still needed, with adjacent members of a pack.
+   * Returns the bytes of the current stripe that are still needed, with adjacent blobs of a pack.
    */
   private ReadAhead readAhead() {
     var first = extents.get(extentIndex);

@@ -16,10 +16,10 @@ public interface PackNodes {
   Reservation reserve() throws IOException;
 
   /**
-   * Compares a pack with its members on the disks, without trusting any one node.
+   * Compares a pack with its blobs on the disks, without trusting any one node.
    *
-   * @return the members that their parity does not confirm; the pack is right if there are none
-   * @throws IOException if the pack differs from its members, or cannot be read
+   * @return the blobs that their parity does not confirm; the pack is right if there are none
+   * @throws IOException if the pack differs from its blobs, or cannot be read
    */
   Set<Extent> verify(StripeCopy pack) throws IOException;
 

@@ -16,16 +16,16 @@ import ninebark.storagenode.StripeId;
  * Everything that a storage node needs to write one pack. A node has neither a cluster map nor an
  * index nor a key, so the order brings the placement groups with it.
  *
- * @param members as in {@link Packs#write}; all are on the disks
+ * @param blobs as in {@link Packs#write}; all are on the disks
  * @param pack the id of the new pack
  * @param target one group, which accepted writes when the order was made
  * @param holders the disk that should take each shard of the pack
- * @param groups those of the members and of the target
+ * @param groups those of the blobs and of the target
  * @param offline the disks of these groups that the leader cannot reach; the node does not try them
  * @param stripeBytes the leader's size of a stripe, which limits the node's buffers
  */
 public record PackOrder(
-    List<Extent> members,
+    List<Extent> blobs,
     StripeId pack,
     Packs.Target target,
     List<DiskId> holders,
@@ -33,7 +33,7 @@ public record PackOrder(
     Set<DiskId> offline,
     int stripeBytes) {
   public PackOrder {
-    members = List.copyOf(members);
+    blobs = List.copyOf(blobs);
     holders = List.copyOf(holders);
     groups = List.copyOf(groups);
     offline = Collections.unmodifiableSet(new LinkedHashSet<>(offline));
@@ -59,7 +59,7 @@ public record PackOrder(
   /**
    * The node's answer.
    *
-   * @param damage the first missing and damaged shards of members that the node has met, for repair
+   * @param damage the first missing and damaged shards of blobs that the node has met, for repair
    */
   public record Outcome(Result result, List<Damage> damage) {}
 
@@ -69,11 +69,11 @@ public record PackOrder(
      * All shards are durable.
      *
      * @param packBytes the length of the pack with its table
-     * @param leftOut the positions in the order of those members that could not be read
+     * @param leftOut the positions in the order of those blobs that could not be read
      */
     record Written(int packBytes, List<Integer> leftOut) implements Result {}
 
-    /** No member could be read. */
+    /** No blob could be read. */
     record Empty() implements Result {}
 
     /** The disks are too full. */

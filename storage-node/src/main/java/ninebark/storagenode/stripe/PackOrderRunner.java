@@ -82,14 +82,14 @@ public final class PackOrderRunner {
   private static PackOrder.Result write(PackOrder order, Packs packs)
       throws InterruptedIOException {
     try {
-      var moved = packs.write(order.members(), order.target(), Packs.Throttle.NONE);
+      var moved = packs.write(order.blobs(), order.target(), Packs.Throttle.NONE);
       if (moved.isEmpty()) {
         return new PackOrder.Result.Empty();
       }
       return new PackOrder.Result.Written(
           moved.values().iterator().next().wholeStripe().storedLength(),
-          IntStream.range(0, order.members().size())
-              .filter(at -> !moved.containsKey(order.members().get(at)))
+          IntStream.range(0, order.blobs().size())
+              .filter(at -> !moved.containsKey(order.blobs().get(at)))
               .boxed()
               .toList());
     } catch (InterruptedIOException stopped) {

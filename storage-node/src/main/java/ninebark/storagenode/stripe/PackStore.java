@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * Writes the packs of a {@link StripeStore} and reads their tables.
  *
  * <p>In a cluster it leaves the writing to the storage nodes, each of which runs this same class
- * for a {@link PackOrder}. Only a pack with members from a remote tier is written here, because
+ * for a {@link PackOrder}. Only a pack with blobs from a remote tier is written here, because
  * nodes have no access to providers.
  *
  * <p>It takes no buffers of uploads, because those may be waiting for the space that a pack frees.
@@ -56,10 +56,10 @@ import org.slf4j.LoggerFactory;
 final class PackStore implements Packs {
   private static final Logger LOG = LoggerFactory.getLogger(PackStore.class);
 
-  /** Keys and recovery records may take this part of a pack. Further members get none. */
+  /** Keys and recovery records may take this part of a pack. Further blobs get none. */
   private static final int OWNERS_DIVISOR = 8;
 
-  /** The owner of a member that only a snapshot of the index can name. */
+  /** The owner of a blob that only a snapshot of the index can name. */
   private static final StripeOwner NO_OWNER = StripeOwner.ofPack(0);
 
   private static final int READS_AT_ONCE = 16;
@@ -98,7 +98,7 @@ final class PackStore implements Packs {
         new Readers(
             arena, EncryptedLength.of(store.config.internal().pieceBytes()), READS_AT_ONCE, 4);
     // Packs take their memory beside that of uploads. So a server whose buffers had to be reduced
-    // fills one pack at a time, and reads one long member at a time.
+    // fills one pack at a time, and reads one long blob at a time.
     long writeBytes = store.config.writeMemoryBytes();
     boolean isTight = writeBytes < StripeConfig.DEFAULT.writeMemoryBytes();
     longReads =
@@ -133,21 +133,21 @@ final class PackStore implements Packs {
   }
 
   @Override
-  public Map<Extent, Extent> write(List<Extent> members, Target target, Throttle throttle)
+  public Map<Extent, Extent> write(List<Extent> blobs, Target target, Throttle throttle)
       throws IOException {
     store.users.open();
     try {
       awaitGroup(target);
       int nodeCount = nodeCount();
       if (nodeCount == 0
-          || members.stream().anyMatch(member -> member.location() instanceof Extent.Remote)) {
-        return new PackWrite(target, throttle).write(members);
+          || blobs.stream().anyMatch(blob -> blob.location() instanceof Extent.Remote)) {
+        return new PackWrite(target, throttle).write(blobs);
       }
-      if (members.isEmpty()) {
+      if (blobs.isEmpty()) {
         return Map.of();
       }
-      throttle.await(members.stream().mapToLong(Extent::storedLength).sum() / nodeCount);
-      return new DelegatedPack(store, this, nodes.orElseThrow(), members)
+      throttle.await(blobs.stream().mapToLong(Extent::storedLength).sum() / nodeCount);
+      return new DelegatedPack(store, this, nodes.orElseThrow(), blobs)
           .write(target, () -> writableGroups(target, target.freesSpace()).toList());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -178,12 +178,12 @@ final class PackStore implements Packs {
   }
 
   @Override
-  public List<Member> members(Extent pack, int tableOffset) throws IOException {
-    return PackTableFormat.members(
+  public List<Blob> blobs(Extent pack, int tableOffset) throws IOException {
+    return PackTableFormat.blobs(
         pack, tableOffset, PackTableFormat.decode(table(pack, tableOffset), pack.stripe()));
   }
 
-  /** Reads the bytes of a pack that follow its members. */
+  /** Reads the bytes of a pack that follow its blobs. */
   byte[] table(Extent pack, int tableOffset) throws IOException {
     var table = ByteBuffer.allocate(pack.storedLength() - tableOffset);
     store.users.open();
@@ -196,14 +196,14 @@ final class PackStore implements Packs {
   }
 
   /** Returns the room for keys and recovery records in the table of a pack. */
-  private static long ownerBytes(long memberBytes) {
-    return memberBytes / OWNERS_DIVISOR + 2L * RecoveryRecord.MAX_BYTES;
+  private static long ownerBytes(long blobBytes) {
+    return blobBytes / OWNERS_DIVISOR + 2L * RecoveryRecord.MAX_BYTES;
   }
 
-  /** Returns the greatest length of the table of a pack with these members. */
-  static long mostTableBytes(List<Extent> members) {
-    return ownerBytes(members.stream().mapToLong(Extent::storedLength).sum())
-        + (members.size() + 1L) * PackTableFormat.FIXED_BYTES;
+  /** Returns the greatest length of the table of a pack with these blobs. */
+  static long mostTableBytes(List<Extent> blobs) {
+    return ownerBytes(blobs.stream().mapToLong(Extent::storedLength).sum())
+        + (blobs.size() + 1L) * PackTableFormat.FIXED_BYTES;
   }
 
   /** Reads stored bytes of an extent, piece by piece. */
@@ -260,9 +260,9 @@ final class PackStore implements Packs {
   }
 
   /**
-   * A member whose bytes are in the buffer of its pack.
+   * A blob whose bytes are in the buffer of its pack.
    *
-   * @param owner from the label of the member's own stripe; empty if it has none
+   * @param owner from the label of the blob's own stripe; empty if it has none
    */
   private record Fetched(int offset, long crc, Optional<StripeOwner> owner) {}
 
@@ -273,11 +273,11 @@ final class PackStore implements Packs {
     private final List<Extent> copied = new ArrayList<>();
     private final List<PackTableFormat.Entry> entries = new ArrayList<>();
 
-    /** The table of the pack that the last member came from. */
+    /** The table of the pack that the last blob came from. */
     private Map<Extent, StripeOwner> sourceOwners = Map.of();
 
     private long ownerBytesLeft;
-    private int memberBytes;
+    private int blobBytes;
 
     /** The CRC32C of the pack so far, computed from the bytes that the disks had checked. */
     private long crc;
@@ -287,26 +287,26 @@ final class PackStore implements Packs {
       this.throttle = throttle;
     }
 
-    Map<Extent, Extent> write(List<Extent> members) throws IOException, InterruptedException {
+    Map<Extent, Extent> write(List<Extent> blobs) throws IOException, InterruptedException {
       var scheme = store.disks.group(target.groups().getFirst()).scheme();
-      long mostMemberBytes = members.stream().mapToLong(Extent::storedLength).sum();
-      ownerBytesLeft = ownerBytes(mostMemberBytes);
-      long mostBytes = mostMemberBytes + mostTableBytes(members);
+      long mostBlobBytes = blobs.stream().mapToLong(Extent::storedLength).sum();
+      ownerBytesLeft = ownerBytes(mostBlobBytes);
+      long mostBytes = mostBlobBytes + mostTableBytes(blobs);
       long mostShardBytes =
           Math.max(mostBytes / scheme.k(), StripeShape.SHARD_TARGET_BYTES) + DiskFile.PAGE_BYTES;
       // The room for the table is mostly unused, and unused pages take no memory.
-      int kib = Math.clamp((mostMemberBytes / scheme.k() * scheme.n()) >> 10, 1, memoryKib);
+      int kib = Math.clamp((mostBlobBytes / scheme.k() * scheme.n()) >> 10, 1, memoryKib);
       Optional<DegradedStripe> written;
       memory.acquire(kib);
       try {
-        written = fillAndStore(members, scheme, mostShardBytes * scheme.n());
+        written = fillAndStore(blobs, scheme, mostShardBytes * scheme.n());
       } finally {
         memory.release(kib);
       }
       if (written.isEmpty()) {
         return Map.of();
       }
-      var packed = PackTableFormat.members(verified(written.get()), memberBytes, entries);
+      var packed = PackTableFormat.blobs(verified(written.get()), blobBytes, entries);
       var moved = new LinkedHashMap<Extent, Extent>();
       for (int i = 0; i < copied.size(); i++) {
         moved.put(copied.get(i), packed.get(i).extent());
@@ -314,29 +314,29 @@ final class PackStore implements Packs {
       return moved;
     }
 
-    /** Returns the written pack; empty if no member can be read. */
+    /** Returns the written pack; empty if no blob can be read. */
     private Optional<DegradedStripe> fillAndStore(
-        List<Extent> members, Scheme scheme, long bufferBytes)
+        List<Extent> blobs, Scheme scheme, long bufferBytes)
         throws IOException, InterruptedException {
       var arena = Arena.ofShared();
       Optional<StripeWrite> started = Optional.empty();
       try {
         var buffer = HugePages.allocate(arena, bufferBytes);
-        var fetched = fetchAll(members, buffer);
-        for (var member : members) {
-          if (fetched.containsKey(member)) {
-            append(member, fetched.get(member), buffer);
+        var fetched = fetchAll(blobs, buffer);
+        for (var blob : blobs) {
+          if (fetched.containsKey(blob)) {
+            append(blob, fetched.get(blob), buffer);
           }
         }
         if (copied.isEmpty()) {
           return Optional.empty();
         }
-        var bytes = buffer.asByteBuffer().position(memberBytes);
+        var bytes = buffer.asByteBuffer().position(blobBytes);
         appendTable(bytes);
         started =
             Optional.of(
                 StripeWrite.pack(
-                    store, scheme, target, memberBytes, buffer, bytes.position(), arena::close));
+                    store, scheme, target, blobBytes, buffer, bytes.position(), arena::close));
       } finally {
         if (started.isEmpty()) {
           arena.close();
@@ -346,22 +346,22 @@ final class PackStore implements Packs {
     }
 
     /**
-     * Reads the members into consecutive places of the buffer, and leaves out the unreadable ones.
-     * The reads begin in the order of the members, so that each drive moves forward through them.
+     * Reads the blobs into consecutive places of the buffer, and leaves out the unreadable ones.
+     * The reads begin in the order of the blobs, so that each drive moves forward through them.
      */
-    private Map<Extent, Fetched> fetchAll(List<Extent> members, MemorySegment buffer)
+    private Map<Extent, Fetched> fetchAll(List<Extent> blobs, MemorySegment buffer)
         throws IOException, InterruptedException {
-      prefetch(members);
+      prefetch(blobs);
       var fetched = new ConcurrentHashMap<Extent, Fetched>();
       try (var reads = new ParallelKeys(READS_AT_ONCE)) {
         int next = 0;
-        for (var member : members) {
+        for (var blob : blobs) {
           int offset = next;
-          next += member.storedLength();
-          throttle.await(member.storedLength());
+          next += blob.storedLength();
+          throttle.await(blob.storedLength());
           ParallelKeys.Work read =
-              () -> fetch(member, buffer, offset).ifPresent(it -> fetched.put(member, it));
-          switch (member.location()) {
+              () -> fetch(blob, buffer, offset).ifPresent(it -> fetched.put(blob, it));
+          switch (blob.location()) {
             case Extent.OwnStripe _, Extent.InPack _ -> reads.start(read);
             // Neighbours share a request to the provider only if they are read in their order.
             case Extent.Remote _ -> read.run();
@@ -373,15 +373,15 @@ final class PackStore implements Packs {
     }
 
     /**
-     * Announces the reads to the disks. Members of the same age are neighbours on each disk, so a
+     * Announces the reads to the disks. Blobs of the same age are neighbours on each disk, so a
      * hard disk needs a few seeks for all of them instead of one for each shard.
      */
-    private void prefetch(List<Extent> members) throws IOException, InterruptedException {
+    private void prefetch(List<Extent> blobs) throws IOException, InterruptedException {
       var byDisk = new LinkedHashMap<DiskId, List<ShardRange>>();
-      for (var member : members) {
+      for (var blob : blobs) {
         // A remote extent has no group.
-        for (var group : store.disks.find(member.group()).stream().toList()) {
-          for (var range : RangeFetch.shardRanges(member)) {
+        for (var group : store.disks.find(blob.group()).stream().toList()) {
+          for (var range : RangeFetch.shardRanges(blob)) {
             var disk = group.disks().get(range.key().shard());
             byDisk.computeIfAbsent(disk, _ -> new ArrayList<>()).add(range);
           }
@@ -396,53 +396,53 @@ final class PackStore implements Packs {
       }
     }
 
-    private Optional<Fetched> fetch(Extent member, MemorySegment buffer, int offset)
+    private Optional<Fetched> fetch(Extent blob, MemorySegment buffer, int offset)
         throws IOException {
       try {
-        var into = buffer.asSlice(offset, member.storedLength()).asByteBuffer();
-        long memberCrc = readCrc(member, 0, member.storedLength(), into::put);
+        var into = buffer.asSlice(offset, blob.storedLength()).asByteBuffer();
+        long blobCrc = readCrc(blob, 0, blob.storedLength(), into::put);
         Optional<StripeOwner> owner =
-            switch (member.location()) {
-              case Extent.OwnStripe _ -> Optional.of(label(member).owner());
+            switch (blob.location()) {
+              case Extent.OwnStripe _ -> Optional.of(label(blob).owner());
               case Extent.InPack _, Extent.Remote _ -> Optional.empty();
             };
-        return Optional.of(new Fetched(offset, memberCrc, owner));
+        return Optional.of(new Fetched(offset, blobCrc, owner));
       } catch (IOException failure) {
-        leaveOut(member, failure);
+        leaveOut(blob, failure);
         return Optional.empty();
       }
     }
 
-    /** Logs that a member is not packed, unless the failure concerns the whole pack. */
-    private void leaveOut(Extent member, IOException failure) throws IOException {
-      if (failure instanceof InterruptedIOException || isProviderOffline(member)) {
+    /** Logs that a blob is not packed, unless the failure concerns the whole pack. */
+    private void leaveOut(Extent blob, IOException failure) throws IOException {
+      if (failure instanceof InterruptedIOException || isProviderOffline(blob)) {
         throw failure;
       }
-      LOG.warn("stripe {}: not packed, {}", member.stripe(), Failures.describe(failure));
+      LOG.warn("stripe {}: not packed, {}", blob.stripe(), Failures.describe(failure));
     }
 
-    /** Adds a member to the table, and closes the gap that members before it may have left. */
-    private void append(Extent member, Fetched fetched, MemorySegment buffer) throws IOException {
+    /** Adds a blob to the table, and closes the gap that blobs before it may have left. */
+    private void append(Extent blob, Fetched fetched, MemorySegment buffer) throws IOException {
       StripeOwner owner;
       try {
         owner =
-            switch (member.location()) {
+            switch (blob.location()) {
               case Extent.OwnStripe _, Extent.Remote _ -> fetched.owner.orElse(NO_OWNER);
-              case Extent.InPack place -> ownerInPack(member, place);
+              case Extent.InPack place -> ownerInPack(blob, place);
             };
       } catch (IOException failure) {
-        leaveOut(member, failure);
+        leaveOut(blob, failure);
         return;
       }
-      if (fetched.offset != memberBytes) {
-        MemorySegment.copy(buffer, fetched.offset, buffer, memberBytes, member.storedLength());
+      if (fetched.offset != blobBytes) {
+        MemorySegment.copy(buffer, fetched.offset, buffer, blobBytes, blob.storedLength());
       }
-      memberBytes += member.storedLength();
-      crc = Crc.CRC32C.combine(crc, fetched.crc, member.storedLength());
+      blobBytes += blob.storedLength();
+      crc = Crc.CRC32C.combine(crc, fetched.crc, blob.storedLength());
       entries.add(
           new PackTableFormat.Entry(
-              member.encryptionId(), member.length(), member.plainLength(), fitting(owner)));
-      copied.add(member);
+              blob.encryptionId(), blob.length(), blob.plainLength(), fitting(owner)));
+      copied.add(blob);
     }
 
     private void appendTable(ByteBuffer into) {
@@ -460,25 +460,25 @@ final class PackStore implements Packs {
       return owner;
     }
 
-    private boolean isProviderOffline(Extent member) throws UnreadableException {
-      return switch (member.location()) {
+    private boolean isProviderOffline(Extent blob) throws UnreadableException {
+      return switch (blob.location()) {
         case Extent.OwnStripe _, Extent.InPack _ -> false;
         case Extent.Remote remote -> !store.remote().packs.isOnline(remote.tier());
       };
     }
 
-    private StripeOwner ownerInPack(Extent member, Extent.InPack place) throws IOException {
-      if (!sourceOwners.containsKey(member)) {
+    private StripeOwner ownerInPack(Extent blob, Extent.InPack place) throws IOException {
+      if (!sourceOwners.containsKey(blob)) {
         try {
           sourceOwners =
-              members(member.wholeStripe(), place.memberBytes()).stream()
-                  .collect(Collectors.toMap(Member::extent, Member::owner));
+              blobs(blob.wholeStripe(), place.blobBytes()).stream()
+                  .collect(Collectors.toMap(Blob::extent, Blob::owner));
         } catch (UnreadableException _) {
-          // The readable members of a pack that has lost too many shards are saved all the same.
+          // The readable blobs of a pack that has lost too many shards are saved all the same.
           return NO_OWNER;
         }
       }
-      return sourceOwners.getOrDefault(member, NO_OWNER);
+      return sourceOwners.getOrDefault(blob, NO_OWNER);
     }
 
     private ShardLabel label(Extent stripe) throws IOException {
@@ -529,7 +529,7 @@ final class PackStore implements Packs {
           throw new UnwritableException("a new pack lacks the shards " + written.missing());
         }
         if (!store.isDedicated() && crcOnDisks(pack) != crc) {
-          throw new IOException("pack " + pack.stripe() + ": differs from its members");
+          throw new IOException("pack " + pack.stripe() + ": differs from its blobs");
         }
         return pack;
       } catch (IOException failure) {

@@ -14,7 +14,7 @@ import ninebark.storagenode.StripeOwner;
 import ninebark.storagenode.record.RecordCodec;
 
 /**
- * The table at the end of a pack. It replaces the labels of the members' shards, so that the index
+ * The table at the end of a pack. It replaces the labels of the blobs' shards, so that the index
  * can be recovered from packs. Big-endian.
  *
  * <pre>
@@ -22,7 +22,7 @@ import ninebark.storagenode.record.RecordCodec;
  *   0      4  magic "NBpk"
  *   4      1  version, 1
  *   5      4  L, length of the entries
- *   9      L  the entries in the order of the members, by {@link RecordCodec}
+ *   9      L  the entries in the order of the blobs, by {@link RecordCodec}
  * 9+L      4  CRC32C of all before
  * ...         zeros up to the end of the pack
  * </pre>
@@ -38,39 +38,39 @@ final class PackTableFormat {
 
   private PackTableFormat() {}
 
-  /** The description of a member; the lengths are those of {@link Extent}. */
+  /** The description of a blob; the lengths are those of {@link Extent}. */
   record Entry(StripeId encryptionId, int length, int plainLength, StripeOwner owner) {
-    boolean describes(Extent member) {
-      return encryptionId.equals(member.encryptionId())
-          && length == member.length()
-          && plainLength == member.plainLength();
+    boolean describes(Extent blob) {
+      return encryptionId.equals(blob.encryptionId())
+          && length == blob.length()
+          && plainLength == blob.plainLength();
     }
   }
 
   private record Entries(List<Entry> entries) {}
 
-  /** Returns the table with the zeros that end a pack whose members have this length. */
-  static byte[] encode(List<Entry> entries, int memberBytes) {
+  /** Returns the table with the zeros that end a pack whose blobs have this length. */
+  static byte[] encode(List<Entry> entries, int blobBytes) {
     var table = encode(entries);
-    int end = memberBytes + table.length;
+    int end = blobBytes + table.length;
     // Labels of shards accept only lengths that encryption can produce.
     while (EncryptedLength.of(EncryptedLength.plain(end)) != end) {
       end++;
     }
-    return Arrays.copyOf(table, end - memberBytes);
+    return Arrays.copyOf(table, end - blobBytes);
   }
 
-  /** Returns the members that a table describes, with their places in the pack. */
-  static List<Packs.Member> members(Extent pack, int memberBytes, List<Entry> entries) {
-    var members = new ArrayList<Packs.Member>();
+  /** Returns the blobs that a table describes, with their places in the pack. */
+  static List<Packs.Blob> blobs(Extent pack, int blobBytes, List<Entry> entries) {
+    var blobs = new ArrayList<Packs.Blob>();
     int offset = 0;
     for (var entry : entries) {
       var plain = new Extent(entry.encryptionId, pack.group(), entry.length, pack.shardBytes());
       var stored = entry.plainLength < entry.length ? plain.compressedTo(entry.plainLength) : plain;
-      members.add(new Packs.Member(stored.packedInto(pack, offset, memberBytes), entry.owner));
+      blobs.add(new Packs.Blob(stored.packedInto(pack, offset, blobBytes), entry.owner));
       offset += stored.storedLength();
     }
-    return members;
+    return blobs;
   }
 
   static byte[] encode(List<Entry> entries) {

@@ -12,7 +12,7 @@ import ninebark.storagenode.Extent;
 public record StoredSize(long shards, long bytes) {
   public static final StoredSize NOTHING = new StoredSize(0, 0);
 
-  /** Returns the size of an existing stripe, or a member's share of its pack. */
+  /** Returns the size of an existing stripe, or a blob's share of its pack. */
   public static StoredSize of(Scheme scheme, Extent extent) {
     return switch (extent.location()) {
       case Extent.OwnStripe _ -> of(StripeShape.of(scheme, extent));
@@ -24,10 +24,10 @@ public record StoredSize(long shards, long bytes) {
     };
   }
 
-  /** Rounds so that the shares of all members add up to the total. */
-  private static long share(long total, Extent member, Extent.InPack pack) {
-    return total * (pack.offset() + member.storedLength()) / pack.memberBytes()
-        - total * pack.offset() / pack.memberBytes();
+  /** Rounds so that the shares of all blobs add up to the total. */
+  private static long share(long total, Extent blob, Extent.InPack pack) {
+    return total * (pack.offset() + blob.storedLength()) / pack.blobBytes()
+        - total * pack.offset() / pack.blobBytes();
   }
 
   private static StoredSize of(StripeShape shape) {

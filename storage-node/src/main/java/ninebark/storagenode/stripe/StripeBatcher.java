@@ -39,7 +39,7 @@ final class StripeBatcher {
   private long writeNanos;
 
   /** One stripe of a batch. */
-  record Member(PlacementGroup group, WriteBatch batch, boolean isLast, long sinceNanos) {}
+  record Ticket(PlacementGroup group, WriteBatch batch, boolean isLast, long sinceNanos) {}
 
   /**
    * @param firstId random, because disks get the batches of many gateways
@@ -56,7 +56,7 @@ final class StripeBatcher {
    * @param candidates the groups that suit the stripe
    * @param chosen the group for a new batch
    */
-  synchronized Member join(List<PlacementGroup> candidates, PlacementGroup chosen, int bytes) {
+  synchronized Ticket join(List<PlacementGroup> candidates, PlacementGroup chosen, int bytes) {
     long now = nanos.getAsLong();
     boolean isOver = now - dueNanos >= 0;
     writingCount++;
@@ -74,15 +74,15 @@ final class StripeBatcher {
       dueNanos = now + Math.min(DELAY_FACTOR * writeNanos, WriteBatch.MAX_DELAY_NANOS);
     }
     joinedCount++;
-    return new Member(
+    return new Ticket(
         current.orElse(chosen), new WriteBatch(id, size, dueNanos - now), joinedCount == size, now);
   }
 
   /** Notes that a stripe is synced, or has failed. */
-  synchronized void leave(Member member) {
+  synchronized void leave(Ticket ticket) {
     writingCount--;
-    if (member.isLast) {
-      long took = Math.min(nanos.getAsLong() - member.sinceNanos, WriteBatch.MAX_DELAY_NANOS);
+    if (ticket.isLast) {
+      long took = Math.min(nanos.getAsLong() - ticket.sinceNanos, WriteBatch.MAX_DELAY_NANOS);
       writeNanos += (took - writeNanos) / 4;
     }
   }

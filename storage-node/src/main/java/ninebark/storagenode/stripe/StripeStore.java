@@ -528,7 +528,7 @@ public final class StripeStore implements Stripes, AutoCloseable {
     if (isDedicated()) {
       return;
     }
-    // The members of a pack name the same shards.
+    // The blobs of a pack name the same shards.
     Map<DiskId, Set<ShardKey>> byDisk = new HashMap<>();
     for (var extent : extents) {
       switch (extent.location()) {

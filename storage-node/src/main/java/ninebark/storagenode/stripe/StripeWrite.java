@@ -90,7 +90,7 @@ final class StripeWrite {
   private record Uploaded(UploadPack.Contents contents, StripeKind stripeKind) {}
 
   /** Present while the first attempt is part of a batch. */
-  private Optional<StripeBatcher.Member> member = Optional.empty();
+  private Optional<StripeBatcher.Ticket> ticket = Optional.empty();
 
   private final Runnable release;
   private final List<ShardWrites> attempts = new ArrayList<>();
@@ -101,7 +101,7 @@ final class StripeWrite {
    * were encrypted, and the encrypted ones were the same after the disks had taken them.
    *
    * @param stored one stripe or pack, or the stripes that replace the pack of an upload
-   * @param extents the stripe itself, or the members of an upload's pack
+   * @param extents the stripe itself, or the blobs of an upload's pack
    */
   record Written(List<DegradedStripe> stored, List<Extent> extents, long crc64) {}
 
@@ -251,7 +251,7 @@ final class StripeWrite {
             source.store(),
             Optional.empty(),
             source.kind(),
-            StripeOwner.ofUploadedPack(contents.memberBytes()),
+            StripeOwner.ofUploadedPack(contents.blobBytes()),
             source.serials(),
             buffer.memory(),
             length,
@@ -353,7 +353,7 @@ final class StripeWrite {
           uploaded.flatMap(
               _ -> placement.withoutOutliers().filter(plan -> plan.missing().findAny().isEmpty()));
       if (uploaded.isPresent() && ofPack.isEmpty()) {
-        return writeMembers(uploaded.get());
+        return writeBlobs(uploaded.get());
       }
       boolean mayRetry = number < MAX_ATTEMPTS;
       var attempt =
@@ -410,11 +410,11 @@ final class StripeWrite {
     try {
       // Packs of copies, retries and stripes on handoff disks are written alone.
       if (pack.isEmpty() && attempts.isEmpty() && plan.isOnOwnDisks()) {
-        member =
+        ticket =
             Optional.of(store.batcher(kind, shape).join(plan.candidates(), plan.group(), length));
       }
-      var group = member.map(StripeBatcher.Member::group).orElse(plan.group());
-      var batch = member.map(StripeBatcher.Member::batch).orElse(WriteBatch.ALONE);
+      var group = ticket.map(StripeBatcher.Ticket::group).orElse(plan.group());
+      var batch = ticket.map(StripeBatcher.Ticket::batch).orElse(WriteBatch.ALONE);
       var extent = nextExtent(group, plan.shape());
       attempts.add(writes);
       for (int shard : plan.shape().positions().toArray()) {
@@ -471,10 +471,10 @@ final class StripeWrite {
   }
 
   /**
-   * Stores the members of an upload's pack as stripes, because a machine went away while the pack
+   * Stores the blobs of an upload's pack as stripes, because a machine went away while the pack
    * was filled or written.
    */
-  private Written writeMembers(Uploaded upload) throws IOException, InterruptedException {
+  private Written writeBlobs(Uploaded upload) throws IOException, InterruptedException {
     var writes = new ArrayList<StripeWrite>();
     long offset = 0;
     for (var entry : upload.contents.entries()) {
@@ -526,8 +526,8 @@ final class StripeWrite {
   }
 
   private void leaveBatch() {
-    member.ifPresent(joined -> store.batcher(kind, shape).leave(joined));
-    member = Optional.empty();
+    ticket.ifPresent(joined -> store.batcher(kind, shape).leave(joined));
+    ticket = Optional.empty();
   }
 
   /** Erases the shards of the last attempt, including those that are still on their way. */

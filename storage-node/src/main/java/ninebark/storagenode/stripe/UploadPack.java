@@ -27,9 +27,9 @@ import ninebark.storagenode.trace.Trace;
  * Writes a large upload directly as a pack with the long-term erasure code, to avoid re-encoding.
  *
  * <p>The result is the same as if the upload had written stripes and re-encoding had packed them:
- * each member is as long as a stripe, is compressed and encrypted by itself, and has its owner in
- * the pack's table. So reads, repair, compaction, backups and tiers have no further case. A member
- * is encrypted on a thread of its own while the next member arrives.
+ * each blob is as long as a stripe, is compressed and encrypted by itself, and has its owner in
+ * the pack's table. So reads, repair, compaction, backups and tiers have no further case. A blob
+ * is encrypted on a thread of its own while the next blob arrives.
  *
  * <p>Threads: one. The pack ends with either {@link #send} or {@link #discard}.
  */
@@ -54,20 +54,20 @@ final class UploadPack {
       AtomicLong serials) {}
 
   /**
-   * The members of a pack that is ready to be encoded.
+   * The blobs of a pack that is ready to be encoded.
    *
-   * @param packBytes the length of members and table
+   * @param packBytes the length of blobs and table
    * @param checksums of the object's bytes, and of all {@code packBytes}
    */
   record Contents(
       List<PackTableFormat.Entry> entries,
-      int memberBytes,
+      int blobBytes,
       int packBytes,
       DataCipher.Checksums checksums) {
-    /** Returns the extents of the members, once the pack has its place. */
+    /** Returns the extents of the blobs, once the pack has its place. */
     List<Extent> extentsIn(Extent pack) {
-      return PackTableFormat.members(pack, memberBytes, entries).stream()
-          .map(Packs.Member::extent)
+      return PackTableFormat.blobs(pack, blobBytes, entries).stream()
+          .map(Packs.Blob::extent)
           .toList();
     }
   }
@@ -76,28 +76,28 @@ final class UploadPack {
   private final UploadPackPlan plan;
   private final PackBuffers.Buffer buffer;
 
-  /** The members before the current one, which may still be being encrypted. */
+  /** The blobs before the current one, which may still be being encrypted. */
   private final List<CompletableFuture<EncryptedPiece>> earlier = new ArrayList<>();
 
-  /** The member that is being filled. */
+  /** The blob that is being filled. */
   private ByteBuffer current;
 
   private UploadPack(Source source, UploadPackPlan plan, PackBuffers.Buffer buffer) {
     this.source = source;
     this.plan = plan;
     this.buffer = buffer;
-    current = nextMember();
+    current = nextBlob();
   }
 
   /**
    * Begins a pack; empty if memory is short, or if the pack would lack shards.
    *
    * @param leftBytes the rest of the upload; empty if it is unknown
-   * @param memberLength the object's bytes in a full stripe
+   * @param blobLength the object's bytes in a full stripe
    * @param mayWait as for {@link PackBuffers#acquire}
    */
   static Optional<UploadPack> open(
-      Source source, OptionalLong leftBytes, int memberLength, boolean mayWait) throws IOException {
+      Source source, OptionalLong leftBytes, int blobLength, boolean mayWait) throws IOException {
     var store = source.store;
     var scheme = source.kind.scheme();
     long limitBytes = store.packBuffers.limitBytes();
@@ -111,10 +111,10 @@ final class UploadPack {
     int maxLength =
         (int) Math.min(fullLength, limitBytes / MEMORY_DIVISOR / scheme.n() * scheme.k());
     // Even cuts give each pack more than half of this length. Compaction would merge shorter ones.
-    if (maxLength < memberLength || maxLength < Math.min(fullLength, 2 * Packs.SMALL_BYTES)) {
+    if (maxLength < blobLength || maxLength < Math.min(fullLength, 2 * Packs.SMALL_BYTES)) {
       return Optional.empty();
     }
-    var plan = UploadPackPlan.of(scheme, leftBytes, maxLength, memberLength);
+    var plan = UploadPackPlan.of(scheme, leftBytes, maxLength, blobLength);
     return store
         .packBuffers
         .acquire(plan.bufferBytes(source.owner.key().length()), mayWait)
@@ -123,7 +123,7 @@ final class UploadPack {
 
   /** Returns the object's bytes so far. */
   int length() {
-    return earlier.size() * plan.memberLength() + current.position();
+    return earlier.size() * plan.blobLength() + current.position();
   }
 
   boolean isFull() {
@@ -138,11 +138,11 @@ final class UploadPack {
   /** Takes as many of the remaining bytes as fit. */
   void fill(ByteBuffer bytes) {
     while (bytes.hasRemaining() && !isFull()) {
-      // A full member is encrypted only when more data follows. So the id of the last member has
+      // A full blob is encrypted only when more data follows. So the id of the last blob has
       // the time at which the upload ended, by which a recovery orders the uploads.
       if (!current.hasRemaining()) {
         encryptInBackground();
-        current = nextMember();
+        current = nextBlob();
       }
       int count = Math.min(bytes.remaining(), current.remaining());
       current.put(bytes.slice(bytes.position(), count));
@@ -156,25 +156,25 @@ final class UploadPack {
     return current.get(current.position());
   }
 
-  private ByteBuffer nextMember() {
+  private ByteBuffer nextBlob() {
     int length =
-        Math.min(plan.memberLength(), plan.length() - earlier.size() * plan.memberLength());
+        Math.min(plan.blobLength(), plan.length() - earlier.size() * plan.blobLength());
     return buffer.memory().asSlice(plan.offsetOf(earlier.size()), length).asByteBuffer();
   }
 
   private void encryptInBackground() {
-    int member = earlier.size();
+    int blob = earlier.size();
     int length = current.position();
     var id = nextId();
     var result = new CompletableFuture<EncryptedPiece>();
     earlier.add(result);
     Thread.ofVirtual()
-        .name("encrypt-member")
+        .name("encrypt-blob")
         .start(
             Trace.carry(
                 () -> {
                   try {
-                    result.complete(encrypt(member, length, id));
+                    result.complete(encrypt(blob, length, id));
                   } catch (IOException | RuntimeException | Error failure) {
                     result.completeExceptionally(failure);
                   }
@@ -185,9 +185,9 @@ final class UploadPack {
     return source.store.newStripe(source.serials.getAndIncrement());
   }
 
-  private EncryptedPiece encrypt(int member, int length, StripeId id) throws IOException {
+  private EncryptedPiece encrypt(int blob, int length, StripeId id) throws IOException {
     long began = System.nanoTime();
-    var memory = buffer.memory().asSlice(plan.offsetOf(member), EncryptedLength.of(length));
+    var memory = buffer.memory().asSlice(plan.offsetOf(blob), EncryptedLength.of(length));
     var piece =
         EncryptedPiece.of(memory, length, id, source.kind, source.store.compressor, source.cipher);
     Trace.current().add(StepKind.ENCODING, id, began);
@@ -199,7 +199,7 @@ final class UploadPack {
    * this fails.
    *
    * @param offset the position of the pack's first byte in its object or part
-   * @param record encrypted; it goes with the last member
+   * @param record encrypted; it goes with the last blob
    */
   StripeWrite send(long offset, RecoveryRecord record) throws IOException {
     Contents contents;
@@ -221,7 +221,7 @@ final class UploadPack {
             : Optional.<EncryptedPiece>empty();
     var pieces = new ArrayList<EncryptedPiece>();
     try {
-      earlier.forEach(member -> pieces.add(member.join()));
+      earlier.forEach(blob -> pieces.add(blob.join()));
     } catch (CompletionException failure) {
       throw new IOException(Failures.describe(failure.getCause()), failure.getCause());
     }
@@ -229,20 +229,20 @@ final class UploadPack {
     return pieces;
   }
 
-  /** Closes the gaps that compression has left between the members, and appends their table. */
+  /** Closes the gaps that compression has left between the blobs, and appends their table. */
   private Contents assemble(List<EncryptedPiece> pieces, long offset, RecoveryRecord record) {
     var memory = buffer.memory();
     var owner = source.owner;
     var entries = new ArrayList<PackTableFormat.Entry>();
-    int memberBytes = 0;
+    int blobBytes = 0;
     long nextOffset = offset;
     long crc64 = 0;
     long crc32c = 0;
     for (var piece : pieces) {
       var form = piece.form();
       long from = plan.offsetOf(entries.size());
-      if (from != memberBytes) {
-        MemorySegment.copy(memory, from, memory, memberBytes, form.storedLength());
+      if (from != blobBytes) {
+        MemorySegment.copy(memory, from, memory, blobBytes, form.storedLength());
       }
       var ownRecord = entries.size() == pieces.size() - 1 ? record : RecoveryRecord.NONE;
       entries.add(
@@ -252,24 +252,24 @@ final class UploadPack {
               form.plainLength(),
               new StripeOwner(
                   owner.bucket(), owner.key(), owner.content(), nextOffset, ownRecord)));
-      memberBytes += form.storedLength();
+      blobBytes += form.storedLength();
       nextOffset += form.length();
       crc64 = Crc.CRC64NVME.combine(crc64, piece.checksums().plain(), form.length());
       crc32c = Crc.CRC32C.combine(crc32c, piece.checksums().encrypted(), form.storedLength());
     }
-    var table = MemorySegment.ofArray(PackTableFormat.encode(entries, memberBytes));
-    memory.asSlice(memberBytes).copyFrom(table);
+    var table = MemorySegment.ofArray(PackTableFormat.encode(entries, blobBytes));
+    memory.asSlice(blobBytes).copyFrom(table);
     crc32c = Crc.CRC32C.combine(crc32c, Crc.CRC32C.of(table), table.byteSize());
     return new Contents(
         entries,
-        memberBytes,
-        memberBytes + (int) table.byteSize(),
+        blobBytes,
+        blobBytes + (int) table.byteSize(),
         new DataCipher.Checksums(crc64, crc32c));
   }
 
-  /** Releases the buffer without writing the pack, as soon as no member is being encrypted. */
+  /** Releases the buffer without writing the pack, as soon as no blob is being encrypted. */
   void discard() {
-    earlier.forEach(member -> member.handle((_, _) -> true).join());
+    earlier.forEach(blob -> blob.handle((_, _) -> true).join());
     buffer.release();
   }
 }

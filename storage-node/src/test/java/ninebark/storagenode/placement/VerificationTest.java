@@ -36,8 +36,8 @@ class VerificationTest {
       locations.add(
           new DiskLocation(disk(i), "node-" + i, "rack", "az-" + i % 4, 1).withIncarnation(STORE));
     }
-    var members = locations.stream().map(DiskLocation::disk).limit(8).toList();
-    var group = new PlacementGroup(GROUP, Scheme.rs(6, 2), members);
+    var holders = locations.stream().map(DiskLocation::disk).limit(8).toList();
+    var group = new PlacementGroup(GROUP, Scheme.rs(6, 2), holders);
     return new ClusterMap(new UUID(3, 3), 1, locations, List.of(group));
   }
 

@@ -31,7 +31,7 @@ import ninebark.storagenode.StripeOwner;
  * The stripes of an old store of any size, computed from a seed instead of being stored. Computed
  * disks list and read these stripes, and a computed index references them, so both agree.
  *
- * <p>The packs were written evenly over three years, and each has lost the same number of members
+ * <p>The packs were written evenly over three years, and each has lost the same number of blobs
  * to deletions. After them come the unpacked stripes of objects that are between one and two days
  * old, so that their re-encoding is due. Every stripe has a number, in the order of creation.
  *
@@ -51,14 +51,14 @@ public final class ComputedStripes {
    * The amount of data.
    *
    * @param objectBytes the length of each object, at most that of one stripe
-   * @param membersPerPack the objects that a pack had when it was written
-   * @param deletedPerPack the members of each pack that were deleted since, fewer than all
+   * @param blobsPerPack the objects that a pack had when it was written
+   * @param deletedPerPack the blobs of each pack that were deleted since, fewer than all
    * @param unpackedCount the objects that still have a stripe of their own
    */
   public record Size(
-      int objectBytes, int membersPerPack, int deletedPerPack, long packCount, long unpackedCount) {
+      int objectBytes, int blobsPerPack, int deletedPerPack, long packCount, long unpackedCount) {
     public int livePerPack() {
-      return membersPerPack - deletedPerPack;
+      return blobsPerPack - deletedPerPack;
     }
 
     public long packedCount() {
@@ -110,7 +110,7 @@ public final class ComputedStripes {
   private final long seed;
   private final long firstSerial;
   private final Size size;
-  private final int memberBytes;
+  private final int blobBytes;
   private final Series packs;
   private final Series unpacked;
 
@@ -128,9 +128,9 @@ public final class ComputedStripes {
     this.size = size;
     firstSerial = (1 + Math.floorMod(seed, 1L << 20)) << 40;
     int storedBytes = EncryptedLength.of(size.objectBytes);
-    memberBytes = Math.multiplyExact(storedBytes, size.membersPerPack);
+    blobBytes = Math.multiplyExact(storedBytes, size.blobsPerPack);
     int packBytes =
-        EncryptedLength.of(memberBytes + PackTableFormat.FIXED_BYTES * (size.membersPerPack + 1));
+        EncryptedLength.of(blobBytes + PackTableFormat.FIXED_BYTES * (size.blobsPerPack + 1));
     var twoDays = DAY.multipliedBy(2);
     packs =
         new Series(
@@ -179,25 +179,25 @@ public final class ComputedStripes {
   /**
    * Returns the data of an object.
    *
-   * @param object below {@link Size#objectCount}; the live members of each pack are consecutive
+   * @param object below {@link Size#objectCount}; the live blobs of each pack are consecutive
    */
   public Extent extent(long object) {
     if (object >= size.packedCount()) {
       return stripe(size.packCount + object - size.packedCount());
     }
     long pack = object / size.livePerPack();
-    int member = Math.floorMod(object + seed, size.membersPerPack);
+    int blob = Math.floorMod(object + seed, size.blobsPerPack);
     var whole = stripe(pack);
     var own =
-        new Extent(memberId(pack, member), whole.group(), size.objectBytes, whole.shardBytes());
-    return own.packedInto(whole, member * own.storedLength(), memberBytes);
+        new Extent(blobId(pack, blob), whole.group(), size.objectBytes, whole.shardBytes());
+    return own.packedInto(whole, blob * own.storedLength(), blobBytes);
   }
 
-  /** Returns the id that a member had when it was uploaded, a day before its pack was written. */
-  private StripeId memberId(long pack, int member) {
+  /** Returns the id that a blob had when it was uploaded, a day before its pack was written. */
+  private StripeId blobId(long pack, int blob) {
     return new StripeId(
         packs.createdMillis(pack) - DAY.toMillis(),
-        firstSerial + size.stripeCount() + pack * size.membersPerPack + member);
+        firstSerial + size.stripeCount() + pack * size.blobsPerPack + blob);
   }
 
   private OptionalLong number(ShardKey key) {
@@ -220,7 +220,7 @@ public final class ComputedStripes {
         || series.shape.isImplied(key.shard())) {
       return Optional.empty();
     }
-    var owner = series == packs ? StripeOwner.ofPack(memberBytes) : new StripeOwner(1, "", 0, 0);
+    var owner = series == packs ? StripeOwner.ofPack(blobBytes) : new StripeOwner(1, "", 0, 0);
     return Optional.of(
         new ShardLabel(
             key, group.scheme(), series.shape.length(), series.shape.shardBytes(), owner));
@@ -237,10 +237,10 @@ public final class ComputedStripes {
     // the table's pieces in the data shards.
     var shape = packs.shape;
     int k = shape.scheme().k();
-    for (int data = memberBytes / shape.shardBytes(); data < shape.storedData(); data++) {
-      long tableStart = memberBytes - (long) data * shape.shardBytes();
+    for (int data = blobBytes / shape.shardBytes(); data < shape.storedData(); data++) {
+      long tableStart = blobBytes - (long) data * shape.shardBytes();
       int from = (int) Math.max(offset, tableStart);
-      int to = (int) Math.min(offset + into.byteSize(), tableStart + shape.length() - memberBytes);
+      int to = (int) Math.min(offset + into.byteSize(), tableStart + shape.length() - blobBytes);
       if (from < to && (key.shard() == data || key.shard() >= k)) {
         var piece =
             Arrays.copyOfRange(table(number), (int) (from - tableStart), (int) (to - tableStart));
@@ -256,13 +256,13 @@ public final class ComputedStripes {
 
   private byte[] table(long pack) {
     var entries =
-        IntStream.range(0, size.membersPerPack)
+        IntStream.range(0, size.blobsPerPack)
             .mapToObj(
-                member ->
+                blob ->
                     new PackTableFormat.Entry(
-                        memberId(pack, member), size.objectBytes, size.objectBytes, UNNAMED))
+                        blobId(pack, blob), size.objectBytes, size.objectBytes, UNNAMED))
             .toList();
-    return Arrays.copyOf(PackTableFormat.encode(entries), packs.shape.length() - memberBytes);
+    return Arrays.copyOf(PackTableFormat.encode(entries), packs.shape.length() - blobBytes);
   }
 
   private byte[][] parity(int data, byte[] piece) {

@@ -181,10 +181,10 @@ class DelegatedPackTest {
     assertReadable(moved);
     var any = moved.get(uploads.getFirst());
     var table =
-        cluster.store.packs().members(any.wholeStripe(), any.inPack().orElseThrow().memberBytes());
-    assertThat(table).extracting(Packs.Member::extent).containsExactlyElementsOf(moved.values());
-    for (var member : table) {
-      assertThat(cluster.store.cipher.decrypt(member.owner()).key()).isEqualTo("a/key");
+        cluster.store.packs().blobs(any.wholeStripe(), any.inPack().orElseThrow().blobBytes());
+    assertThat(table).extracting(Packs.Blob::extent).containsExactlyElementsOf(moved.values());
+    for (var blob : table) {
+      assertThat(cluster.store.cipher.decrypt(blob.owner()).key()).isEqualTo("a/key");
     }
   }
 
@@ -316,7 +316,7 @@ class DelegatedPackTest {
   }
 
   @Test
-  void a_pack_with_valid_parity_but_other_data_never_replaces_its_members() throws IOException {
+  void a_pack_with_valid_parity_but_other_data_never_replaces_its_blobs() throws IOException {
     var victim = List.copyOf(contents.keySet()).get(3).stripe();
     onNode = misreading(key -> key.stripe().equals(victim) && key.shard() == 2);
 
@@ -347,14 +347,14 @@ class DelegatedPackTest {
   }
 
   @Test
-  void members_of_packs_are_confirmed_too_also_while_shards_are_missing() throws IOException {
+  void blobs_of_packs_are_confirmed_too_also_while_shards_are_missing() throws IOException {
     var packed = new LinkedHashMap<Extent, byte[]>();
     pack().forEach((from, to) -> packed.put(to, contents.get(from)));
     var first = orders.getFirst();
     contents.clear();
     packed.reversed().entrySet().stream()
-        .filter(member -> member.getKey().length() != 65_537)
-        .forEach(member -> contents.put(member.getKey(), member.getValue()));
+        .filter(blob -> blob.getKey().length() != 65_537)
+        .forEach(blob -> contents.put(blob.getKey(), blob.getValue()));
 
     holder(first, 1).erase(List.of(first.key(1)));
     var moved = pack();
@@ -367,11 +367,11 @@ class DelegatedPackTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1", "0, 7", "6, 7"})
-  void members_without_any_redundancy_left_are_packed(int lost, int alsoLost) throws IOException {
-    for (var member : contents.keySet()) {
+  void blobs_without_any_redundancy_left_are_packed(int lost, int alsoLost) throws IOException {
+    for (var blob : contents.keySet()) {
       for (int shard : List.of(lost, alsoLost)) {
-        var disk = cluster.disks.disk(cluster.group(member).disks().get(shard)).orElseThrow();
-        disk.erase(List.of(new ShardKey(member.group(), member.stripe(), shard)));
+        var disk = cluster.disks.disk(cluster.group(blob).disks().get(shard)).orElseThrow();
+        disk.erase(List.of(new ShardKey(blob.group(), blob.stripe(), shard)));
       }
     }
 
@@ -383,7 +383,7 @@ class DelegatedPackTest {
   }
 
   @Test
-  void a_node_that_reports_other_members_or_lengths_than_it_has_written_is_not_believed()
+  void a_node_that_reports_other_blobs_or_lengths_than_it_has_written_is_not_believed()
       throws IOException {
     List<UnaryOperator<PackOrder.Result.Written>> lies =
         List.of(
@@ -411,14 +411,14 @@ class DelegatedPackTest {
             .mapToObj(id -> new PlacementGroup(new GroupId(9_000 + id), Scheme.rs(12, 4), ids))
             .toList();
     var id = new StripeId(1L << 41, Long.MAX_VALUE);
-    var member =
+    var blob =
         new Extent(id, groups.getFirst().id(), 4 << 20, 1 << 20)
             .compressedTo(3 << 20)
             .packedInto(
                 new Extent(id, groups.getFirst().id(), 40 << 20, 4 << 20), 1 << 24, 1 << 25);
     var order =
         new PackOrder(
-            Collections.nCopies(Packs.MAX_MEMBERS, member),
+            Collections.nCopies(Packs.MAX_BLOBS, blob),
             id,
             Packs.Target.of(groups.subList(0, 1), false),
             ids,

@@ -56,18 +56,18 @@ class PackStoreTest {
     cluster.close();
   }
 
-  private Map<Extent, Extent> pack(Collection<Extent> members) throws IOException {
+  private Map<Extent, Extent> pack(Collection<Extent> blobs) throws IOException {
     return cluster
         .store
         .packs()
         .write(
-            List.copyOf(members),
+            List.copyOf(blobs),
             Packs.Target.of(cluster.map.groups(), false),
             Packs.Throttle.NONE);
   }
 
   @Test
-  void any_range_of_a_member_is_read_without_any_two_neighbouring_disks() throws IOException {
+  void any_range_of_a_blob_is_read_without_any_two_neighbouring_disks() throws IOException {
     var moved = pack(contents.keySet());
     cluster.store.erase(contents.keySet());
     var disks = cluster.group(moved.values().iterator().next()).disks();
@@ -78,20 +78,20 @@ class PackStoreTest {
       cluster.remove(disks.get((lost + 1) % disks.size()));
       for (var content : contents.entrySet()) {
         var bytes = content.getValue();
-        var member = List.of(moved.get(content.getKey()));
+        var blob = List.of(moved.get(content.getKey()));
         int from = random.nextInt(bytes.length);
         int length = 1 + random.nextInt(bytes.length - from);
-        assertThat(cluster.get(member, 0, bytes.length)).isEqualTo(bytes);
-        assertThat(cluster.get(member, from, length))
+        assertThat(cluster.get(blob, 0, bytes.length)).isEqualTo(bytes);
+        assertThat(cluster.get(blob, from, length))
             .isEqualTo(Arrays.copyOfRange(bytes, from, from + length));
       }
     }
   }
 
   @Test
-  void the_shards_alone_name_the_members_of_a_pack_that_was_made_from_another() throws IOException {
-    var members = pack(List.copyOf(pack(contents.keySet()).values()).reversed()).values();
-    var any = members.iterator().next();
+  void the_shards_alone_name_the_blobs_of_a_pack_that_was_made_from_another() throws IOException {
+    var blobs = pack(List.copyOf(pack(contents.keySet()).values()).reversed()).values();
+    var any = blobs.iterator().next();
     var label =
         cluster
             .disks
@@ -99,17 +99,17 @@ class PackStoreTest {
             .orElseThrow()
             .label(new ShardKey(any.group(), any.stripe(), 7));
 
-    var found = cluster.store.packs().members(label.extent(), (int) label.owner().offset());
+    var found = cluster.store.packs().blobs(label.extent(), (int) label.owner().offset());
 
     assertThat(label.owner().isPack()).isTrue();
-    assertThat(found).extracting(Packs.Member::extent).containsExactlyElementsOf(members);
-    for (var member : found) {
-      assertThat(cluster.store.cipher.decrypt(member.owner()).key()).isEqualTo("a/key");
+    assertThat(found).extracting(Packs.Blob::extent).containsExactlyElementsOf(blobs);
+    for (var blob : found) {
+      assertThat(cluster.store.cipher.decrypt(blob.owner()).key()).isEqualTo("a/key");
     }
   }
 
   @Test
-  void members_in_a_tier_are_read_in_their_order_so_that_they_share_requests() throws IOException {
+  void blobs_in_a_tier_are_read_in_their_order_so_that_they_share_requests() throws IOException {
     var stored = new LinkedHashMap<Extent, byte[]>();
     for (var local : contents.keySet()) {
       var place = new Extent.Remote("COLD", stored.size() << 20, "");
@@ -147,7 +147,7 @@ class PackStoreTest {
   }
 
   @Test
-  void an_unreadable_member_is_left_out() throws IOException {
+  void an_unreadable_blob_is_left_out() throws IOException {
     var lost = List.copyOf(contents.keySet()).get(2);
     cluster.store.erase(List.of(lost));
 
@@ -162,7 +162,7 @@ class PackStoreTest {
 
   @Test
   void with_little_memory_a_pack_waits_until_the_one_before_it_is_written() throws Exception {
-    var members = List.copyOf(contents.keySet());
+    var blobs = List.copyOf(contents.keySet());
     var target = Packs.Target.of(cluster.map.groups(), false);
     var hasBegun = new AtomicBoolean();
     var second =
@@ -171,7 +171,7 @@ class PackStoreTest {
                 cluster
                     .store
                     .packs()
-                    .write(members.subList(1, 2), target, _ -> hasBegun.set(true)));
+                    .write(blobs.subList(1, 2), target, _ -> hasBegun.set(true)));
     var thread = Thread.ofPlatform().unstarted(second);
 
     var first =
@@ -179,7 +179,7 @@ class PackStoreTest {
             .store
             .packs()
             .write(
-                members.subList(0, 1),
+                blobs.subList(0, 1),
                 target,
                 _ -> {
                   thread.start();

@@ -33,16 +33,16 @@ class StoredSizeTest {
   }
 
   @Test
-  void the_shares_of_all_members_add_up_to_their_pack() {
-    var member = stripe(20 << 10);
+  void the_shares_of_all_blobs_add_up_to_their_pack() {
+    var blob = stripe(20 << 10);
     var sum = StoredSize.NOTHING;
     for (int i = 0; i < 200; i++) {
       sum =
           sum.plus(
               StoredSize.of(
                   Scheme.rs(10, 4),
-                  member.packedInto(
-                      stripe(4 << 20), i * member.storedLength(), 200 * member.storedLength())),
+                  blob.packedInto(
+                      stripe(4 << 20), i * blob.storedLength(), 200 * blob.storedLength())),
               1);
     }
     assertThat(sum).isEqualTo(cold(4 << 20));

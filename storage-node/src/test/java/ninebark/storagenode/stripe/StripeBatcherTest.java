@@ -30,13 +30,13 @@ class StripeBatcherTest {
         IntStream.range(0, 3).mapToObj(disk -> new DiskId(new UUID(number, disk))).toList());
   }
 
-  private StripeBatcher.Member join() {
+  private StripeBatcher.Ticket join() {
     return batcher.join(groups, groups.get(turn++ % groups.size()), 1 << 20);
   }
 
   /** Keeps so many stripes in flight. Returns them from the time when the load is steady. */
-  private List<StripeBatcher.Member> write(int atOnce) {
-    var all = new ArrayList<StripeBatcher.Member>();
+  private List<StripeBatcher.Ticket> write(int atOnce) {
+    var all = new ArrayList<StripeBatcher.Ticket>();
     for (int i = 0; i < 200 + atOnce; i++) {
       if (i >= atOnce) {
         batcher.leave(all.get(i - atOnce));
@@ -51,7 +51,7 @@ class StripeBatcherTest {
 
   @Test
   void the_two_stripes_of_a_single_upload_do_not_wait() {
-    assertThat(write(2)).allMatch(member -> member.batch().size() == 1);
+    assertThat(write(2)).allMatch(ticket -> ticket.batch().size() == 1);
   }
 
   @Test
@@ -60,9 +60,9 @@ class StripeBatcherTest {
         write(16).stream()
             .collect(
                 Collectors.groupingBy(
-                    member -> member.batch().id(),
-                    Collectors.mapping(StripeBatcher.Member::group, Collectors.toSet())));
-    assertThat(write(16)).allMatch(member -> member.batch().size() == 8);
+                    ticket -> ticket.batch().id(),
+                    Collectors.mapping(StripeBatcher.Ticket::group, Collectors.toSet())));
+    assertThat(write(16)).allMatch(ticket -> ticket.batch().size() == 8);
     assertThat(byBatch.values()).hasSizeBetween(13, 14).allMatch(used -> used.size() == 1);
   }
 

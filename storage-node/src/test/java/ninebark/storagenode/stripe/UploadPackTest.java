@@ -172,7 +172,7 @@ class UploadPackTest {
   }
 
   @Test
-  void the_table_names_the_offset_of_each_member_and_the_record_of_the_last() throws IOException {
+  void the_table_names_the_offset_of_each_blob_and_the_record_of_the_last() throws IOException {
     var extents = put(11 * MIB);
 
     var owners = new ArrayList<StripeOwner>();
@@ -181,11 +181,11 @@ class UploadPackTest {
       var label = disk.label(new ShardKey(pack.group(), pack.stripe(), 0));
       assertThat(label.owner().isPack()).isTrue();
       assertThat(label.owner().isPackOfCopies()).as("may use the space of compaction").isFalse();
-      for (var member : cluster.store.packs().members(pack, (int) label.owner().offset())) {
-        assertThat(member.extent()).isEqualTo(extents.get(owners.size()));
-        assertThat(member.owner().offset())
+      for (var blob : cluster.store.packs().blobs(pack, (int) label.owner().offset())) {
+        assertThat(blob.extent()).isEqualTo(extents.get(owners.size()));
+        assertThat(blob.owner().offset())
             .isEqualTo(Extent.length(extents.subList(0, owners.size())));
-        owners.add(member.owner());
+        owners.add(blob.owner());
       }
     }
     assertThat(owners).hasSameSizeAs(extents);
@@ -195,7 +195,7 @@ class UploadPackTest {
   }
 
   @Test
-  void compressed_members_leave_no_gaps_and_ranges_survive_the_loss_of_four_disks()
+  void compressed_blobs_leave_no_gaps_and_ranges_survive_the_loss_of_four_disks()
       throws IOException {
     var bytes = Arrays.copyOf(RANDOM, 7 * MIB + 3);
     Arrays.fill(bytes, MIB, 3 * MIB, (byte) 7);

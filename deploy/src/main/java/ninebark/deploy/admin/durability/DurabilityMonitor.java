@@ -180,7 +180,7 @@ public final class DurabilityMonitor implements Worker.Owner, AutoCloseable {
                             .group(total.group())
                             .filter(
                                 group ->
-                                    total.memberBytes() > total.deletedBytes()
+                                    total.blobBytes() > total.deletedBytes()
                                         || (total.stripeCount() > 0
                                             && map.isWeakerThanChosen(group.scheme())))
                             .stream())

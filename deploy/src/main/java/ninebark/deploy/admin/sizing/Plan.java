@@ -248,8 +248,8 @@ public final class Plan {
    * and with random keys each later split doubles that number.
    */
   private double partitionsPerPack() {
-    double members = Math.max(1, costs.packBytes() / costs.objectBytes());
-    return Math.clamp(Math.log(partitionCount()) / Math.log(2), 1, members);
+    double blobs = Math.max(1, costs.packBytes() / costs.objectBytes());
+    return Math.clamp(Math.log(partitionCount()) / Math.log(2), 1, blobs);
   }
 
   /** Returns the size of each copy of the index, without its logs and checkpoints. */
@@ -378,7 +378,7 @@ public final class Plan {
         load.indexSeconds() / Math.min(partitionCount(), GarbageCollector.PARTITIONS_AT_ONCE));
   }
 
-  /** In a split index, compaction must list the packs to find those with deleted members. */
+  /** In a split index, compaction must list the packs to find those with deleted blobs. */
   public Pass packCompaction() {
     double copied = copiedPackBytesPerDay();
     var search =

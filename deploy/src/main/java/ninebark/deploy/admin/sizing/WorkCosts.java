@@ -68,7 +68,7 @@ public record WorkCosts(
   /**
    * Returns the cost of moving one object from its own stripe into a pack.
    *
-   * <p>The members of a pack were uploaded one after the other, so their shards are neighbours on
+   * <p>The blobs of a pack were uploaded one after the other, so their shards are neighbours on
    * each drive. Between them lie parity shards and the objects of other partitions. A drive reads
    * through a short gap, and seeks over a long gap.
    *
@@ -81,19 +81,19 @@ public record WorkCosts(
       return Load.NONE;
     }
     double confirming = confirmingShards(uploadScheme, uploadDataShards(), nodeCount);
-    return memberReads(uploadDataShards(), driveCount, partitionCount)
-        .plus(confirming == 0 ? Load.NONE : memberReads(confirming, driveCount, partitionCount))
+    return blobReads(uploadDataShards(), driveCount, partitionCount)
+        .plus(confirming == 0 ? Load.NONE : blobReads(confirming, driveCount, partitionCount))
         .plus(packWrite(nodeCount))
         .times(objectBytes / packBytes())
         .plus(Load.rows(REENCODING_ROWS));
   }
 
-  /** Returns the cost of reading so many shards of each member of one pack. */
-  private Load memberReads(double shardsPerMember, int driveCount, double partitionCount) {
-    double shards = packBytes() / objectBytes * shardsPerMember;
+  /** Returns the cost of reading so many shards of each blob of one pack. */
+  private Load blobReads(double shardsPerBlob, int driveCount, double partitionCount) {
+    double shards = packBytes() / objectBytes * shardsPerBlob;
     double shardBytes = objectBytes / uploadDataShards();
     double drives = driveCount * (1 - Math.pow(1 - 1.0 / driveCount, shards));
-    double other = 1 - shardsPerMember * shardBytes / upload().bytes() / partitionCount;
+    double other = 1 - shardsPerBlob * shardBytes / upload().bytes() / partitionCount;
     double longestGap = Math.floor(ReadAhead.MAX_GAP_BYTES / shardBytes);
     double longGaps = Math.pow(other, longestGap + 1);
     double readPerGap =
@@ -115,7 +115,7 @@ public record WorkCosts(
 
   /**
    * Returns the bytes that the writer of packs exchanges with other nodes for each byte of a
-   * member: it reads the member, and writes it with parity. The verification sends only signatures.
+   * blob: it reads the blob, and writes it with parity. The verification sends only signatures.
    */
   public double packedTraffic() {
     return 1 + (double) longTerm.n() / longTerm.k();
@@ -128,10 +128,10 @@ public record WorkCosts(
   }
 
   /**
-   * Returns the cost of copying so many bytes of members out of their packs into new ones. To
+   * Returns the cost of copying so many bytes of blobs out of their packs into new ones. To
    * confirm them, a cluster also reads the rest of the old packs and some of their parity.
    *
-   * @param deletedBytes the other members of those packs
+   * @param deletedBytes the other blobs of those packs
    */
   public Load packCompaction(double copiedBytes, double deletedBytes, int nodeCount) {
     double oldPacks =
